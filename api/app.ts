@@ -26,6 +26,7 @@ import { gaugesOfFacts } from "./metrics/node-facts.ts";
 import type { Metrics } from "./metrics/registry.ts";
 import type { ApiPorts } from "./ports.ts";
 import { bindFallbacks, bindRestRoutes } from "./rest/routes.ts";
+import { ConnectedClients } from "./watch/connected-clients.ts";
 import type { WatchContext } from "./watch/context.ts";
 
 export type AppOptions = {
@@ -136,7 +137,9 @@ export function createApp(options: AppOptions): App {
     metrics,
     onInternalError,
   };
-  const forCalls = { ...shared, ...flow, closing, onClosing };
+  const connected = new ConnectedClients(() => ports.clock.wallTimeMs());
+  metrics.add({ name: "keyhold_clients_rejecting", value: () => connected.rejecting });
+  const forCalls = { ...shared, ...flow, connected, closing, onClosing };
   const context = { ...forCalls, calls: createCallServer(forCalls) };
   const { version } = (document as { readonly info: { readonly version: string } }).info;
   const readiness = () =>

@@ -110,6 +110,9 @@ function operationsModule(document: Node): string {
     return `  ${id}: ${JSON.stringify({ schema, readsOnly, isBatchable, ...call })},`;
   });
   return `${banner}
+/** The release that the spec, and so the SDK, belongs to. */
+export const release = ${JSON.stringify(child(document, "info")["version"])};
+
 /** The paths that continue with a key or a name, and the actions that a POST can append. */
 export const actionsByRoot: Readonly<Record<string, readonly string[]>> = ${JSON.stringify(actions)};
 

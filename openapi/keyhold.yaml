@@ -4,7 +4,7 @@
 openapi: 3.1.0
 info:
   title: Keyhold
-  version: 1.2.0
+  version: 1.3.0
   summary: A Raft-backed lock and config service.
   description: |
     Keyhold provides locks with fencing tokens, and versioned configuration with compare-and-set. Clients watch changes as
@@ -1059,7 +1059,8 @@ paths:
       description: |
         Returns the job's schedule, health and last runs.
 
-        A scheduler need not poll. It can watch the job's lock for `lockReleased`, which follows every run and every request for a retry.
+        A scheduler need not poll. It can watch the job's lock for `lockReleased`, which follows every run, every request for one, and
+        the end of a pause.
       parameters:
         - $ref: "#/components/parameters/Consistency"
         - $ref: "#/components/parameters/MinRevision"
@@ -1130,7 +1131,7 @@ paths:
       summary: Remove a job
       description: |
         Forgets the job with all its ticks, so a caller that names a finished tick runs it again. Remove a job that is retired, or whose
-        tick is wrongly in the future. A scheduler that still runs creates it again. Returns 409 `job_blocked` during a run.
+        tick is wrongly in the future. A scheduler that still runs creates it again. Returns 409 `job_blocked` during a run or a pause.
       parameters:
         - $ref: "#/components/parameters/IdempotencyKey"
         - $ref: "#/components/parameters/RequestSince"
@@ -1172,7 +1173,8 @@ paths:
         Ticks only rise. A tick starts again only after `retryJob`, or after an interruption if `attemptsMax` allows it. Otherwise the
         response is 409:
 
-        - `tick_taken`: this tick has already started. `run` shows how it went.
+        - `tick_taken`: this tick has already started. `run` shows how it went. With `skipped`, a pause or a cancellation keeps the tick
+          from starting, and `run` is null.
         - `job_blocked`: an earlier run or another holder has the lock, and this tick has not started. Try again with a new
           `Idempotency-Key`.
         - `tick_behind`: a higher tick has started, and none of the last runs has this one. Report that, because it will not run.
@@ -1302,6 +1304,186 @@ paths:
         "503": { $ref: "#/components/responses/WriteUnavailable" }
         "504": { $ref: "#/components/responses/OutcomeUnknown" }
         "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
+  /v1/jobs/{name}/pause:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
+    post:
+      operationId: pauseJob
+      x-permission: break:lock
+      tags: [jobs]
+      summary: Pause a job
+      description: |
+        Until `resumeJob`, no tick, rerun or retry starts. A run in progress continues, and a trigger still starts. The ticks of the pause
+        are skipped: they do not run after it, and do not count as missed. They are the times between the pause and its end on the leader's
+        clock. Any other tick can start after it. Requires cluster version 14.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl --fail-with-body -X POST \"$KEYHOLD/v1/jobs/invoices/pause\" -H 'content-type: application/json' -d '{\"reason\":\"it deletes the wrong rows\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/JobControlRequest" }
+            example: { reason: it deletes the wrong rows }
+      responses:
+        "200":
+          description: The job is paused.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobPaused" }
+              example: { name: invoices, changed: true, paused: { by: ann, reason: it deletes the wrong rows, pausedAt: "2026-11-21T03:04:05.000Z" } }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/JobNotFound" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
+  /v1/jobs/{name}/resume:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
+    post:
+      operationId: resumeJob
+      x-permission: break:lock
+      tags: [jobs]
+      summary: Resume a paused job
+      description: |
+        Ends the pause. The job continues with its next tick, and a rerun or a retry that has waited can start. Requires cluster version 14.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl --fail-with-body -X POST \"$KEYHOLD/v1/jobs/invoices/resume\" -H 'content-type: application/json' -d '{\"reason\":\"the fix is deployed\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/JobResumeRequest" }
+            example: { reason: the fix is deployed }
+      responses:
+        "200":
+          description: The job is not paused.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobResumed" }
+              example: { name: invoices, changed: true }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/JobNotFound" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        default: { $ref: "#/components/responses/Common" }
+  /v1/jobs/{name}/trigger:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
+    post:
+      operationId: triggerJob
+      x-permission: break:lock
+      tags: [jobs]
+      summary: Request one run now
+      description: |
+        Requests a run beside the scheduled ones, also during a pause. This runs nothing: the job shows the request as its `retry`, and the
+        next `startJob` with that tick takes it. The tick is the leader's time, but never a whole second. It does not count as the job's
+        highest tick, so it rules out no other. After an interruption, it starts again only after `retryJob`. Requires cluster version 14.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl --fail-with-body -X POST \"$KEYHOLD/v1/jobs/invoices/trigger\" -H 'content-type: application/json' -d '{\"reason\":\"the export was late\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/JobControlRequest" }
+            example: { reason: the export was late }
+      responses:
+        "200":
+          description: The request is recorded.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobTriggered" }
+              example: { name: invoices, changed: true, tick: 1795230245121 }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/JobNotFound" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
+        "507": { $ref: "#/components/responses/QuotaExceeded" }
+        default: { $ref: "#/components/responses/Common" }
+  /v1/jobs/{name}/cancel:
+    parameters:
+      - $ref: "#/components/parameters/LockName"
+      - $ref: "#/components/parameters/LockNameInQuery"
+    post:
+      operationId: cancelJob
+      x-permission: break:lock
+      tags: [jobs]
+      summary: Cancel a run
+      description: |
+        Records the run in progress as `failed` and `cancelled`, and breaks its hold. If no run is in progress and the highest tick was
+        interrupted, it cancels that tick. The tick starts again only after `retryJob`. It also withdraws a trigger and a retry that have not
+        started. Later ticks still start, unless the job is paused. Returns 404 `run_not_found` if there is nothing to cancel. Requires
+        cluster version 14.
+      parameters:
+        - $ref: "#/components/parameters/IdempotencyKey"
+        - $ref: "#/components/parameters/RequestSince"
+        - $ref: "#/components/parameters/Store"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl --fail-with-body -X POST \"$KEYHOLD/v1/jobs/invoices/cancel\" -H 'content-type: application/json' -d '{\"reason\":\"it deletes the wrong rows\"}'" }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/JobCancelRequest" }
+            example: { reason: it deletes the wrong rows }
+      responses:
+        "200":
+          description: The run has ended, and the requests are withdrawn.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/JobCancelled" }
+              example: { name: invoices, run: null, withdrawn: [1795230245121] }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "404": { $ref: "#/components/responses/RunNotFound" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedMediaType" }
+        "422": { $ref: "#/components/responses/RequestMismatch" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/WriteUnavailable" }
+        "504": { $ref: "#/components/responses/OutcomeUnknown" }
         default: { $ref: "#/components/responses/Common" }
 
   /v1/batch:
@@ -1765,6 +1947,7 @@ paths:
           in: header
           description: The `id` of the last event that the client received.
           schema: { $ref: "#/components/schemas/Revision" }
+        - $ref: "#/components/parameters/Client"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -1804,6 +1987,7 @@ paths:
         Every event except `watch:snapshot` and `watch:events` also has `sentAtMs`, the milliseconds since the stream started.
         Buffers can delay an event for a long time, so subtract its delay from `currentForMs`.
       parameters:
+        - $ref: "#/components/parameters/Client"
         - $ref: "#/components/parameters/Store"
         - $ref: "#/components/parameters/Timeout"
       x-codeSamples:
@@ -3263,6 +3447,73 @@ paths:
         "500": { $ref: "#/components/responses/Internal" }
         default: { $ref: "#/components/responses/Common" }
 
+  /v1/clients:
+    get:
+      operationId: listClients
+      x-permission: authenticated
+      tags: [cluster]
+      summary: List the connected clients, and whether they have a change
+      description: |
+        Lists the open sockets and event streams of all members, ordered by `id`. A program that only polls is not listed. The node
+        waits up to 1.5 seconds for the other members, and names those that it lacks in `missing`.
+
+        The caller sees a watch only for the keys that it may read, and `prefix` or `key` must select one of those. With
+        `read:identity`, it also sees addresses, principals, token IDs and, without a filter, the clients that watch no such key.
+      parameters:
+        - name: prefix
+          in: query
+          description: Only the clients that watch a key with this prefix. Their `state` then concerns only such keys.
+          schema: { type: string, maxLength: 480 }
+        - name: key
+          in: query
+          description: As `prefix`, for one key.
+          schema: { $ref: "#/components/schemas/Key" }
+        - name: revision
+          in: query
+          description: The revision that a current client must have reached. Defaults to the latest. A cursor keeps that of the first page.
+          schema: { $ref: "#/components/schemas/Revision" }
+        - name: local
+          in: query
+          description: Only the clients of this node. Together with `revision`, this needs no leader.
+          schema: { type: boolean, default: false }
+        - $ref: "#/components/parameters/Limit"
+        - $ref: "#/components/parameters/Cursor"
+        - $ref: "#/components/parameters/Timeout"
+      x-codeSamples:
+        - { lang: curl, source: "curl --fail-with-body \"$KEYHOLD/v1/clients?prefix=payments/\"" }
+      responses:
+        "200":
+          description: One page of results.
+          headers: *writeHeaders
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ClientPage" }
+              example:
+                storeId: 0b0e7a52-6f1c-4d0e-9a57-3c1d2e4f5a6b
+                node: n1
+                revision: 50
+                cursor: null
+                missing: [{ node: n3, reason: unreachable }]
+                items:
+                  - id: 6f1c0b52
+                    connection: n2/mx4k2p1c/7
+                    name: web-1
+                    release: 1.3.0
+                    node: n2
+                    transport: socket
+                    connectedAtMs: 1795248000000
+                    prefixes: [payments/]
+                    keys: []
+                    state: rejected
+                    revision: 50
+                    rejected: [{ key: payments/pool, fallback: last_valid, modRevision: 49 }]
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/PermissionDenied" }
+        "500": { $ref: "#/components/responses/Internal" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        default: { $ref: "#/components/responses/Common" }
+
   /v1/cluster/members:
     post:
       operationId: addMember
@@ -4133,7 +4384,8 @@ paths:
       summary: Readiness probe
       description: |
         A node is ready when it knows a leader, is at most 1,000 committed entries behind in applying, is not recovering lost log
-        entries, knows of no store that has replaced its own, and is not shutting down.
+        entries, knows of no store that has replaced its own, and is not shutting down. A follower must also be able to serve a
+        linearizable read, which it tests in the background.
       parameters:
         - $ref: "#/components/parameters/Verbose"
       responses:
@@ -4214,7 +4466,7 @@ components:
     ForceMembership:
       name: force
       in: query
-      description: Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return.
+      description: Makes the change even if no majority of the resulting voters responds and has caught up, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return.
       schema: { type: boolean, default: false }
     ChangeRequestId:
       name: id
@@ -4352,6 +4604,14 @@ components:
         with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
         the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
       schema: { type: integer, minimum: 1, maximum: 86400000 }
+    Client:
+      name: Keyhold-Client
+      in: header
+      description: |
+        Describes the client for `listClients`, in the format of a query string. `name` has up to 256 bytes and no control characters.
+        `id` stays the same when the client reconnects. It and `release` have up to 64 letters, digits and `_.+-`. Each field is
+        optional, and an invalid one is ignored. A Socket.IO client sends this header, or the same text as `auth.client`.
+      schema: { type: string, example: name=web-1&id=6f1c0b52 }
     Verbose:
       name: verbose
       in: query
@@ -5294,6 +5554,12 @@ components:
         by: { type: string, description: "The principal. With authentication off, a text with the client's address." }
         reason: { type: [string, "null"] }
         at: { type: string, format: date-time }
+        cancellation:
+          type: object
+          required: [reason]
+          description: Present if `cancelJob` broke the hold. The outer `reason` then says so too.
+          properties:
+            reason: { type: [string, "null"] }
     ReleaseAsked:
       type: object
       description: |
@@ -5460,7 +5726,7 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
     AuditAction:
       type: string
-      enum: [rolePut, roleDeleted, principalPut, principalLimited, principalDeleted, tokenCreated, tokenRevoked, adminCreated, identityRecovered, lockBroken, holdReleased, waitCancelled, leaseRevoked, memberAdded, memberUpdated, memberPromoted, memberRemoved, storeRestored, configPurged, historyCompacted, jobRetried, jobDeleted, policyPut, policyDeleted, schemaPut, schemaDeleted, approvalOverridden]
+      enum: [rolePut, roleDeleted, principalPut, principalLimited, principalDeleted, tokenCreated, tokenRevoked, adminCreated, identityRecovered, lockBroken, holdReleased, waitCancelled, leaseRevoked, memberAdded, memberUpdated, memberPromoted, memberRemoved, storeRestored, configPurged, historyCompacted, jobRetried, jobDeleted, jobPaused, jobResumed, jobTriggered, jobCancelled, policyPut, policyDeleted, schemaPut, schemaDeleted, approvalOverridden]
     AuditRecord:
       type: object
       required: [number, at, action, target, about, principal, tokenId, address, requestId]
@@ -5704,7 +5970,7 @@ components:
       maximum: 9007199254740991
       description: Identifies a run of a job. With a schedule, it is the scheduled time in Unix milliseconds. Otherwise it is any rising integer.
     HighestTick:
-      description: The highest tick that the job has started, or null.
+      description: The highest tick that the job has started, or null. Triggered ticks do not count.
       oneOf: [{ $ref: "#/components/schemas/Tick" }, { type: "null" }]
     ConflictingRun:
       description: The run that caused the error, without its `error`. Null if the lock is not held by a run.
@@ -5740,6 +6006,8 @@ components:
           description: |
             Present if the runner recorded the outcome `interrupted`, from cluster version 9. True if it still held the lock, and false if
             it had lost it.
+        cancelled: { type: boolean, description: "True if `cancelJob` ended the run. Its outcome is `failed`, and `error` says who cancelled it and why." }
+        triggered: { type: boolean, description: True if `triggerJob` requested this tick. }
         timeLimitMs: { type: [integer, "null"], format: int64, minimum: 1 }
     Job:
       type: object
@@ -5748,12 +6016,22 @@ components:
         name: { $ref: "#/components/schemas/Key" }
         schedule:
           oneOf: [{ $ref: "#/components/schemas/JobSchedule" }, { type: "null" }]
-        tick: { $ref: "#/components/schemas/HighestTick" }
+        tick: { $ref: "#/components/schemas/HighestTick", description: "Also null if that tick was interrupted and a trigger waits in a pause, so that schedulers start the trigger." }
         runs: { type: array, maxItems: 10, items: { $ref: "#/components/schemas/JobRunRecord" }, description: "The last runs. The one that started last comes first. From cluster version 9, a success precedes all other attempts of its tick." }
         missed: { type: integer, format: int64, minimum: 0, description: At least this many ticks were passed over without a run. }
         retry:
-          description: A requested retry that has not started yet.
+          description: A trigger that has not started yet, or else such a retry. A scheduler starts its tick.
           oneOf: [{ $ref: "#/components/schemas/JobRetry" }, { type: "null" }]
+        paused: { $ref: "#/components/schemas/JobPause" }
+        skipped:
+          type: array
+          description: The last ten pauses that have ended, the latest first, in Unix milliseconds on the leader's clock. No tick in them starts.
+          items:
+            type: object
+            required: [from, to]
+            properties:
+              from: { $ref: "#/components/schemas/Tick" }
+              to: { $ref: "#/components/schemas/Tick" }
         legacyKey: { $ref: "#/components/schemas/LegacyKey" }
         health:
           type: string
@@ -5764,15 +6042,27 @@ components:
             - `hung`: a run is past its time limit. If it has none, a later tick is due.
             - `ahead`: the job has a schedule, and its highest tick is in the future.
             - `overdue`: a tick is due, and no run is in progress.
-            - `failing`: the highest tick that has ended did not succeed.
+            - `failing`: the highest tick that has ended did not succeed, or a triggered run since then. Cancelled ticks do not count.
+
+            While the job is paused, no tick is due.
         healthDetail: { type: [string, "null"], description: "The cause and the remedy, for people. Null if the job is healthy." }
     JobRetry:
       type: object
       required: [tick, by, requestedAt]
       properties:
         tick: { $ref: "#/components/schemas/Tick" }
-        by: { type: [string, "null"], description: "The principal that requested it, or null if authentication was off." }
+        by: { type: [string, "null"], description: "The principal that requested it. If authentication was off, a trigger's `by` or null." }
         requestedAt: { type: string, format: date-time }
+        triggered: { type: boolean, description: True for a trigger. }
+        reason: { type: string, description: A trigger's reason. }
+    JobPause:
+      type: object
+      required: [by, reason, pausedAt]
+      description: Who paused a job, when and why.
+      properties:
+        by: { type: string, description: "The principal. With authentication off, the request's `by`, or a text with the client's address." }
+        reason: { type: [string, "null"] }
+        pausedAt: { type: string, format: date-time }
     JobPage:
       type: object
       required: [items, cursor, revision]
@@ -5838,6 +6128,7 @@ components:
         tick: { $ref: "#/components/schemas/Tick" }
         attempt: { type: integer, format: int64, minimum: 1 }
         missed: { type: integer, format: int64, minimum: 0, description: At least this many ticks were passed over just before this one. }
+        triggered: { type: boolean, description: True if `triggerJob` requested this tick. }
         legacyKey: { $ref: "#/components/schemas/LegacyKey" }
     JobFinishRequest:
       type: object
@@ -5861,13 +6152,60 @@ components:
       type: object
       additionalProperties: false
       properties:
-        tick: { $ref: "#/components/schemas/Tick", description: "A tick among the last runs. Default: the highest." }
+        tick: { $ref: "#/components/schemas/Tick", description: "A tick among the last runs. Default: the highest, or a triggered one that has started since." }
     JobRetryRequested:
       type: object
       required: [name, tick]
       properties:
         name: { $ref: "#/components/schemas/Key" }
         tick: { $ref: "#/components/schemas/Tick" }
+    JobControlRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        by: &operatorLabel { $ref: "#/components/schemas/Owner", description: "A label for the requester. With authentication on, the principal is used instead." }
+        reason: &jobReason { type: string, maxLength: 1024, description: "The audit log records it, and every reader of the lock may see it." }
+    JobResumeRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        reason: *jobReason
+    JobCancelRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        by: *operatorLabel
+        reason: *jobReason
+        tick: { $ref: "#/components/schemas/Tick", description: Cancel only the run or the request that has this tick. }
+    JobPaused:
+      type: object
+      required: [name, changed, paused]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        changed: { type: boolean, description: False if the job was already paused. That pause stays as it is. }
+        paused: { $ref: "#/components/schemas/JobPause" }
+    JobResumed:
+      type: object
+      required: [name, changed]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        changed: { type: boolean, description: False if the job was not paused. }
+    JobTriggered:
+      type: object
+      required: [name, changed, tick]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        changed: { type: boolean, description: "False if a trigger was already waiting. `tick` is then that trigger's, and the job runs once." }
+        tick: { $ref: "#/components/schemas/Tick" }
+    JobCancelled:
+      type: object
+      required: [name, run, withdrawn]
+      properties:
+        name: { $ref: "#/components/schemas/Key" }
+        run:
+          description: The cancelled run, without its `error`. Null if only requests were withdrawn.
+          oneOf: [{ $ref: "#/components/schemas/JobRunRecord" }, { type: "null" }]
+        withdrawn: { type: array, maxItems: 2, items: { $ref: "#/components/schemas/Tick" }, description: The ticks of the trigger and the retry that were withdrawn. }
     JobDeleted:
       type: object
       required: [name, legacyKey]
@@ -6756,6 +7094,72 @@ components:
         lastSuccessAtMs: 1795248000000
         backups:
           - { name: keyhold-20261121T080000000Z-5f1d0c2b9a7e4d36-r42.snapshot, storeId: 5f1d0c2b9a7e4d36, revision: 42, createdAtMs: 1795248000000, bytes: 18211 }
+    ClientPage:
+      type: object
+      required: [storeId, node, revision, items, cursor, missing]
+      properties:
+        storeId: { type: string }
+        node: { type: string, description: The node that made this page. }
+        revision: { description: The revision that each `state` refers to., $ref: "#/components/schemas/Revision" }
+        items: { type: array, maxItems: 1000, items: { $ref: "#/components/schemas/ConnectedClient" } }
+        cursor: *cursor
+        missing:
+          type: array
+          description: The members whose clients this page lacks.
+          items:
+            type: object
+            required: [node, reason]
+            properties:
+              node: { type: string }
+              reason:
+                type: string
+                enum: [unreachable, too_old, refused]
+                description: "`too_old`: its release is older than 1.3.0. `refused`: it responded with an error, such as `overloaded`."
+    ConnectedClient:
+      type: object
+      description: One connection. Its `id`, `name`, `release` and reports are the client's own claims.
+      required: [id, connection, name, release, node, transport, connectedAtMs, prefixes, keys, state, revision, rejected]
+      properties:
+        id: { type: string, description: "The same for all connections of a client, on any node. If the client sends none, it equals `connection`." }
+        connection: { type: string, description: Unique to this connection. }
+        name: { type: [string, "null"], description: Several clients may have the same name. }
+        release: { type: [string, "null"], description: The release of the SDK. Those up to 1.2.0 send none. }
+        node: { type: string }
+        transport: { type: string, enum: [socket, stream] }
+        connectedAtMs: { type: integer, format: int64, minimum: 0, description: "Unix time in milliseconds, by the clock of `node`." }
+        prefixes: { type: array, items: { type: string }, description: "The watched prefixes, narrowed to what the caller may read." }
+        keys: { type: array, items: { type: string }, description: The single keys that it watches besides. }
+        state:
+          type: string
+          enum: [current, behind, rejected, unknown]
+          description: |
+            Covers the watches that match the filter. `current`: the program uses every change up to the page's `revision`.
+            `rejected`: it has handled those changes, and does not use one of them. `behind`: it has not confirmed them yet.
+            `unknown`: none of those watches reports, or one reports that it is `uncertain`.
+        revision: { type: [integer, "null"], format: int64, minimum: 0, description: "The program has handled every change up to this revision. 0 before its first report, and null if none of those watches reports." }
+        rejected: { type: array, items: { $ref: "#/components/schemas/ClientRejection" }, description: The rejections that concern a key in the filter. Empty unless `state` is `rejected`. }
+        incomplete: { type: boolean, description: The program also lacks changes that `rejected` does not name. }
+        truncated: { type: boolean, description: "`prefixes`, `keys` or `rejected` was too long to list in full." }
+        address: { type: string, description: "The address that the node sees, which may be that of a proxy." }
+        principal: { type: [string, "null"] }
+        tokenId: { type: [string, "null"] }
+    ClientRejection:
+      type: object
+      additionalProperties: false
+      description: A key whose stored value, or whose deletion, the program does not use.
+      required: [key, fallback]
+      properties:
+        key: { $ref: "#/components/schemas/Key" }
+        fallback:
+          type: string
+          enum: [last_valid, default]
+          description: What stands in. `default` also covers the value of an earlier layer, and no value at all.
+        modRevision: { description: "That of the rejected version, if the client names it.", $ref: "#/components/schemas/Revision" }
+        references:
+          type: array
+          maxItems: 100
+          items: { $ref: "#/components/schemas/Key" }
+          description: The watched keys that the value refers to. The program does not get their values through this key either.
     ClusterNodes:
       type: object
       required: [nodes]
@@ -6871,6 +7275,7 @@ components:
         peerUrl: { type: string }
         matchIndex: { type: [integer, "null"], format: int64, minimum: 0, description: The highest index at which the member's log is known to match the leader's. Null unless the responding node is the leader. }
         lagEntries: { type: [integer, "null"], format: int64, minimum: 0, description: The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader. }
+        lagging: { type: boolean, description: "Whether the member needs more than an election timeout to store a committed entry, so that a quorum should not rely on it. Only the leader reports it, and releases up to 1.2.0 do not." }
         version: { type: [integer, "null"], format: int64, minimum: 1, description: The highest cluster version that the member supports. Null until it has published one. }
     SnapshotProgress:
       type: object
@@ -7296,6 +7701,10 @@ components:
             code: { const: tick_taken }
             status: { const: 409 }
             title: { type: string, examples: [Tick has already started] }
+            skipped:
+              type: string
+              enum: [paused, wasPaused, withdrawn]
+              description: "The tick does not start because the job is paused, the tick was due in a pause, or its trigger was withdrawn."
             tick: { $ref: "#/components/schemas/HighestTick" }
             run: { $ref: "#/components/schemas/ConflictingRun" }
     JobBlockedProblem:
@@ -7307,6 +7716,7 @@ components:
             code: { const: job_blocked }
             status: { const: 409 }
             title: { type: string, examples: [Job's lock is not free] }
+            paused: { type: boolean, description: True if the job cannot be removed because it is paused. }
             tick: { $ref: "#/components/schemas/HighestTick" }
             run: { $ref: "#/components/schemas/ConflictingRun" }
     TickBehindProblem:
@@ -7904,6 +8314,7 @@ components:
             progressMs: { type: integer, format: int64, minimum: 1, description: The interval between `watch:progress` messages on an idle watch. }
             heartbeatMs: { type: integer, format: int64, minimum: 1, description: "The interval between heartbeats. Nodes up to version 0.2.0 omit it, and reject `heartbeat` in `watch:open`." }
             confirmMs: { type: integer, format: int64, minimum: 1, description: "The longest useful time from `watch:confirmed` to the next `watch:confirm`. Nodes up to version 0.3.0 omit it, and reject `confirm` in `watch:open`." }
+        reports: { type: boolean, description: "True if the connection accepts reports. Event streams and nodes up to version 1.2.0 omit it, and those nodes reject `reports` in `watch:open`." }
         calls:
           type: object
           description: |
@@ -7935,6 +8346,7 @@ components:
               properties: { revision: { $ref: "#/components/schemas/Revision" } }
         heartbeat: { type: boolean, description: "Send `currentForMs` with `watch:synced`, and with a `watch:progress` every `heartbeatMs`." }
         confirm: { type: boolean, description: "The client will send `watch:confirm`, which replaces heartbeats. `watch:synced` then has a `currentForMs` that counts from when the client sent this message." }
+        reports: { type: boolean, description: "The client will send a `WatchReport` when what its program sees has changed. Until the first one, `listClients` shows it as `behind`. An event stream ignores this." }
         fragments: { type: boolean, description: "Split a revision larger than `messageBytesMax` into several messages, at event boundaries." }
         storeId: { type: string, maxLength: 128, description: The store that `from.revision` belongs to. A different store rejects the watch with `store_changed`. }
         timeoutMs: { type: integer, minimum: 1, maximum: 86400000, description: "The client's timeout in milliseconds. A node that must catch up first waits until slightly before this timeout, and at most 5 s." }
@@ -7987,6 +8399,47 @@ components:
       properties:
         watchId: { $ref: "#/components/schemas/WatchId" }
         leaseIds: { type: array, minItems: 1, maxItems: 1000, items: { $ref: "#/components/schemas/LeaseId" } }
+        report: { description: "Saves a `watch:report` of its own. An invalid report does not affect the rest of this request.", $ref: "#/components/schemas/WatchReport" }
+    WatchReport:
+      type: object
+      additionalProperties: false
+      description: |
+        What the program sees of a watch that was opened with `reports`. Send one after `watch:synced`, and again after the program
+        has handled further changes. Each replaces the last. It may name only keys that the watch covers, with 4,096 characters in
+        all. A watch may send ten a second. A report that the node does not accept ends no watch, but the client counts as `behind`
+        until the next one.
+      required: [revision]
+      properties:
+        revision: { description: The program has handled every change up to this revision., $ref: "#/components/schemas/Revision" }
+        rejected: { type: array, maxItems: 32, items: { $ref: "#/components/schemas/ClientRejection" } }
+        incomplete: { type: boolean, description: "The program also lacks changes that `rejected` does not name, for example because it has no valid config at all." }
+        uncertain: { type: boolean, description: "The client cannot tell whether its program has every change. It is then listed as `unknown` in place of `current`." }
+    WatchReportMessage:
+      type: object
+      additionalProperties: false
+      required: [watchId, report]
+      properties:
+        watchId: { $ref: "#/components/schemas/WatchId" }
+        report: { $ref: "#/components/schemas/WatchReport" }
+    WatchReportAck:
+      oneOf:
+        - type: object
+          required: [ok]
+          properties:
+            ok: { const: true }
+        - type: object
+          required: [ok, error]
+          properties:
+            ok: { const: false }
+            error: { $ref: "#/components/schemas/Problem" }
+    WatchAsked:
+      type: object
+      description: |
+        A caller of `listClients` is waiting, and the node lacks a report of the latest changes. Respond with `watch:report`, which
+        then does not count toward the rate limit. A client that reports each change at once can ignore this message.
+      required: [watchId]
+      properties:
+        watchId: { $ref: "#/components/schemas/WatchId" }
     WatchConfirmed:
       type: object
       description: |
@@ -8498,6 +8951,7 @@ x-socket-io:
     "watch:progress": { payload: { $ref: "#/components/schemas/WatchProgress" } }
     "watch:confirmed": { payload: { $ref: "#/components/schemas/WatchConfirmed" } }
     "watch:renewed": { payload: { $ref: "#/components/schemas/WatchRenewed" } }
+    "watch:asked": { payload: { $ref: "#/components/schemas/WatchAsked" } }
     "watch:error": { payload: { $ref: "#/components/schemas/WatchError" } }
     "lock:granted": { payload: { $ref: "#/components/schemas/LockGrantedMessage" } }
     "lock:asked": { payload: { $ref: "#/components/schemas/LockAskedMessage" } }
@@ -8511,6 +8965,7 @@ x-socket-io:
     "watch:open": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchOpen" }, ack: { $ref: "#/components/schemas/WatchOpenAck" } }
     "watch:ack": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchAck" } }
     "watch:confirm": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchConfirm" } }
+    "watch:report": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchReportMessage" }, ack: { $ref: "#/components/schemas/WatchReportAck" } }
     "watch:close": { x-permission: authenticated, payload: { $ref: "#/components/schemas/WatchClose" }, ack: { $ref: "#/components/schemas/WatchCloseAck" } }
     "lease:keepalive": { x-permission: authenticated, payload: { $ref: "#/components/schemas/LeaseKeepalive" }, ack: { $ref: "#/components/schemas/LeaseKeepaliveAck" } }
     "lock:acquire": { x-permission: "acquire:lock", payload: { $ref: "#/components/schemas/LockAcquireMessage" }, ack: { $ref: "#/components/schemas/LockAck" } }

@@ -20,8 +20,9 @@ jobs:
     container:
       # `make packages` installs from Debian, as root.
       image: node:24-bookworm
-      # Tests wait for orphaned processes to disappear, which needs an init process.
-      options: --init
+      # Tests wait for orphaned processes to disappear, which needs an init process. Some also create
+      # network namespaces and mount file systems, which Docker's defaults deny.
+      options: --init --privileged
     steps:
       - uses: actions/checkout@v4
         with:

@@ -3,6 +3,7 @@
 // occurrence.
 import { problems } from "../../openapi/generated/problems.ts";
 import { unreachable } from "../../src/base/assert.ts";
+import { tickText } from "../../src/base/tick-text.ts";
 import type {
   AboutJob,
   LeadershipTransferResult,
@@ -180,21 +181,35 @@ export const serviceErrors: Table<ServiceError> = {
     "run_not_found",
     () => "The job has no such run among its last ones, or another principal started the run.",
   ),
-  tickTaken: define("tick_taken", (error) =>
-    aboutJob(error, `This tick has already started. Its outcome is ${error.run?.outcome}.`),
+  nothingToCancel: define(
+    "run_not_found",
+    () => "Nothing was cancelled: no such run is in progress, or is waiting to start.",
   ),
-  tickBehind: define("tick_behind", (error) =>
+  tickTaken: define("tick_taken", ({ skipped, ...error }) =>
+    skipped === undefined
+      ? aboutJob(error, `This tick has already started. Its outcome is ${error.run?.outcome}.`)
+      : aboutJob(error, `This tick does not start, because ${skipCauses[skipped]}.`, { skipped }),
+  ),
+  jobPaused: define("job_blocked", (error) =>
     aboutJob(
       error,
-      `This tick is behind tick ${error.tick}, which has already started, so it will not run. Check the callers' clocks, and that their ticks have the same unit. If tick ${error.tick} is wrong, remove the job and any last-run key of it.`,
+      "The job is paused, and removing it would end the pause. Stop its schedulers, resume it, and then remove it.",
+      { paused: true },
     ),
   ),
+  tickBehind: define("tick_behind", (error) => {
+    const highest = tickText(error.tick ?? 0);
+    return aboutJob(
+      error,
+      `This tick is behind tick ${highest}, which has already started, so it will not run. Check the callers' clocks, and that their ticks have the same unit. If tick ${highest} is wrong, remove the job and any last-run key of it.`,
+    );
+  }),
   jobBlocked: define("job_blocked", (error) =>
     aboutJob(
       error,
       error.run === null
         ? "The job's lock is not free, although no run is in progress. Inspect the lock, or try again later."
-        : `The run of tick ${error.run.tick} is still in progress. Wait for it, or break the job's lock if it hangs.`,
+        : `The run of tick ${tickText(error.run.tick)} is still in progress. Wait for it, or cancel it.`,
     ),
   ),
   runConflict: define("run_conflict", (error) =>
@@ -355,8 +370,14 @@ export const serviceErrors: Table<ServiceError> = {
   })),
 };
 
-function aboutJob({ tick, run }: AboutJob, detail: string): Omit<Problem, "code"> {
-  return { detail, extensions: { tick, run: run && runShape(run) } };
+const skipCauses = {
+  paused: "the job is paused",
+  wasPaused: "it was due while the job was paused",
+  withdrawn: "its trigger was cancelled",
+} as const;
+
+function aboutJob({ tick, run }: AboutJob, detail: string, more = {}): Omit<Problem, "code"> {
+  return { detail, extensions: { tick, run: run && runShape(run), ...more } };
 }
 
 /**
@@ -419,7 +440,7 @@ export const membershipErrors: Table<RejectedChange> = {
       `${error.learner ?? error.id} is not a learner. Add it as a learner first, and let it catch up.`,
   ),
   notCaughtUp: define("not_caught_up", (error) => ({
-    detail: `${error.learner ?? error.id} is ${error.lagEntries} entries behind, or is not responding. Check that it is running, and retry when its lagEntries in GET /v1/cluster is small.`,
+    detail: `${error.learner ?? error.id} is ${error.lagEntries} entries behind, and is not responding or needs more than an election timeout to store them. Check the node, its disk and its network, and retry when it has caught up.`,
     extensions: { lagEntries: error.lagEntries, behindEntries: error.lagEntries },
   })),
   lastVoter: define(
@@ -432,7 +453,7 @@ export const membershipErrors: Table<RejectedChange> = {
       `${error.id} is the last healthy voter. The state of ${error.voters.join(", ")} was found to be wrong, and only a healthy voter can repair it. When a repaired node is ready, transfer the leadership to it and retry. Or add and promote another node first.`,
   ),
   noLiveMajority: define("no_live_majority", (error) => ({
-    detail: `The cluster would lose its quorum: the voters would be ${error.voters.join(", ")}, and the leader cannot reach ${error.unreachable.join(", ")}. Start or remove the unreachable voters first. With force, the cluster stops until they return.`,
+    detail: `The cluster would lose its quorum: the voters would be ${error.voters.join(", ")}, and these are down or behind: ${error.unreachable.join(", ")}. Start or remove them first, or let them catch up. With force, the cluster stops until they have caught up.`,
     extensions: { unreachable: error.unreachable },
   })),
   memberUnreachable: define(

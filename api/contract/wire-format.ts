@@ -9,6 +9,7 @@ import type {
   CommandResults,
   ConfigEntry,
   ConfigRecord,
+  JobPause,
   JobView,
   NodeStatus,
   PastVersion,
@@ -132,16 +133,21 @@ function ownValueJson(record: ConfigRecord): string {
   return `"value":${shownJson(record, kind)},${kind === "bytes" ? '"encoding":"base64",' : ""}`;
 }
 
-export function jobShape({ runs, retry, ...job }: JobView): Schemas["Job"] {
+export function jobShape({ runs, retry, paused, ...job }: JobView): Schemas["Job"] {
   return {
     ...job,
     runs: runs.map(runShape),
-    retry: retry && {
-      tick: retry.tick,
-      by: retry.by,
-      requestedAt: new Date(retry.atMs).toISOString(),
-    },
+    retry: retry && retryShape(retry),
+    ...(paused && { paused: pauseShape(paused) }),
   };
+}
+
+function retryShape({ atMs, ...retry }: NonNullable<JobView["retry"]>): Schemas["JobRetry"] {
+  return { ...retry, requestedAt: new Date(atMs).toISOString() };
+}
+
+export function pauseShape({ atMs, ...pause }: JobPause): Schemas["JobPause"] {
+  return { ...pause, pausedAt: new Date(atMs).toISOString() };
 }
 
 export function runShape({ startedAtMs, endedAtMs, ...run }: RunView): Schemas["JobRunRecord"] {
@@ -226,7 +232,7 @@ export function clusterShape(
 }
 
 export function memberShape(member: NodeStatus["members"][number]): Schemas["Member"] {
-  const { id, kind, address, matchIndex, lagEntries, version } = member;
+  const { id, kind, address, matchIndex, lagEntries, isLagging, version } = member;
   return {
     id,
     kind,
@@ -234,6 +240,7 @@ export function memberShape(member: NodeStatus["members"][number]): Schemas["Mem
     peerUrl: address.peerUrl,
     matchIndex,
     lagEntries,
+    ...(isLagging !== null && { lagging: isLagging }),
     version,
   };
 }

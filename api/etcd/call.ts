@@ -16,10 +16,16 @@ import type { AppResponse } from "../http/native-classes.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
 import { isPatient } from "../limits/request-timeout.ts";
 import type { Deadline } from "../limits/work-queues.ts";
+import type { ClientListing } from "../watch/connected-clients.ts";
 import { type EtcdError, reject, rejectWithProblem } from "./errors.ts";
 import type { KeyRange } from "./keys.ts";
 
-export type EtcdContext = RouteContext & AuthContext & Diagnostics & Shutdown & FlowControl;
+export type EtcdContext = RouteContext &
+  AuthContext &
+  Diagnostics &
+  Shutdown &
+  FlowControl &
+  ClientListing;
 
 /** The state of one etcd request. */
 export type Call = Deadline & {

@@ -82,7 +82,15 @@ export async function watch(
   if (opened.ok) {
     const watch = opened.value;
     return ok((signal) =>
-      follow(watch, { create, oldest, includes: selection.value.includes, notifier, signal, call }),
+      follow(watch, {
+        create,
+        oldest,
+        includes: selection.value.includes,
+        targets: visible.value,
+        notifier,
+        signal,
+        call,
+      }),
     );
   }
   const { error } = opened;
@@ -113,6 +121,7 @@ type Followed = Pick<Selection, "includes"> & {
   readonly create: CreateRequest;
   /** The changes of the compaction revision, if the watch starts there. */
   readonly oldest: ChangeBatch | null;
+  readonly targets: readonly WatchTarget[];
   readonly notifier: Notifier;
   readonly signal: AbortSignal;
   readonly call: Call;
@@ -127,6 +136,7 @@ async function* follow(watch: Watch, followed: Followed): Messages {
     progressIntervalMs,
   } = limits.watch;
   signal.addEventListener("abort", notifier.notify, { once: true });
+  const unlist = call.context.connected.addStream(call.response.req, call.caller, followed.targets);
   try {
     yield created(create, call);
     const first = oldest === null ? [] : await eventsOf([oldest], followed);
@@ -157,6 +167,7 @@ async function* follow(watch: Watch, followed: Followed): Messages {
     }
     return undefined;
   } finally {
+    unlist();
     watch.close();
   }
 }

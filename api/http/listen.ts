@@ -117,6 +117,7 @@ export function enableTls(
     refuse: () => undefined,
     handshakeMsMax: limits.headersTimeoutMs,
     waiting,
+    // The SDK recognizes both errors by their first words, and then tries another node.
     onPlain: (socket) => reject(socket, "This port serves HTTPS. Use https:// instead of http://."),
     onWrongCertificate: (socket, why) =>
       reject(socket, `This node requires a client certificate signed by its CA: ${why}.`),

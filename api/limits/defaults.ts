@@ -94,6 +94,8 @@ export type WatchLimits = {
   readonly backlogBytesMax: number;
   /** Characters in the distinct targets of all watches. */
   readonly targetCharactersMax: number;
+  /** Characters in the keys of all reports. Above this, a report counts only as `incomplete`. */
+  readonly reportedCharactersMax: number;
   readonly progressIntervalMs: number;
   readonly pingIntervalMs: number;
   readonly pingTimeoutMs: number;
@@ -189,6 +191,7 @@ export const defaultApiLimits: FixedApiLimits = {
     // A thousand of the largest messages. Parsed, they may take several times as much.
     backlogBytesMax: 64 * 1024 * 1024,
     targetCharactersMax: 16 * 1024 * 1024,
+    reportedCharactersMax: 1024 * 1024,
     progressIntervalMs: 10_000,
     pingIntervalMs: 10_000,
     pingTimeoutMs: 10_000,

@@ -111,6 +111,7 @@ export const metricGroups = {
       "Scheduled jobs that are ok, hung, ahead, overdue or failing; only the leader reports them",
       "health",
     ),
+    keyhold_jobs_paused: gauge("Scheduled jobs that are paused; only the leader reports them"),
   },
   Watches: {
     keyhold_watches: gauge("Open watches, including one for the lock notices of all sockets"),
@@ -119,6 +120,7 @@ export const metricGroups = {
       "Bytes buffered for Socket.IO clients that have not read them",
     ),
     keyhold_watch_backlog_bytes: gauge("Bytes received from Socket.IO clients and not yet handled"),
+    keyhold_clients_rejecting: gauge("Connected clients that report a value that they do not use"),
   },
   Raft: {
     keyhold_raft_has_leader: gauge("1 if this node knows a leader"),
@@ -133,6 +135,10 @@ export const metricGroups = {
     keyhold_raft_log_last_index: gauge("Last index in the log"),
     keyhold_members: gauge("Cluster members, including learners"),
     keyhold_voters: gauge("Cluster members that vote"),
+    keyhold_member_lagging: gauge(
+      "1 if a member needs more than an election timeout to store a committed entry; only the leader reports it",
+      "member",
+    ),
     keyhold_member_lag_entries: gauge(
       "Log entries that a member has not acknowledged; only the leader reports it",
       "member",

@@ -50,6 +50,7 @@ const statusGauges = [
     name: "keyhold_voters",
     value: (status) => status.members.filter(({ kind }) => kind !== "learner").length,
   },
+  { name: "keyhold_member_lagging", value: laggingMembers },
   { name: "keyhold_member_lag_entries", value: lagOfMembers },
   {
     name: "keyhold_state_mismatch",
@@ -72,6 +73,12 @@ const statusGauges = [
 
 function sentBytes(status: NodeStatus): number {
   return status.snapshotsSending.reduce((sum, transfer) => sum + transfer.bytes, 0);
+}
+
+function laggingMembers({ members }: NodeStatus): readonly Series[] {
+  return members.flatMap(({ id, isLagging }) =>
+    isLagging === null ? [] : [{ labels: { member: id }, value: Number(isLagging) }],
+  );
 }
 
 function lagOfMembers({ members }: NodeStatus): readonly Series[] {

@@ -1,6 +1,11 @@
 // Tells a holder who broke its lock, and why.
 import { err, type Result } from "../../src/base/result.ts";
-import type { Break, Caller, HoldName } from "../../src/service/service.ts";
+import {
+  type Break,
+  type Caller,
+  describeActor,
+  type HoldName,
+} from "../../src/service/service.ts";
 import { isoTime } from "../../src/wire/shapes.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { type CallError, type Problem, serviceProblem } from "../contract/problem.ts";
@@ -30,12 +35,16 @@ export function failForHolder(
 }
 
 export function breakShape(found: Break): Schemas["LockBreak"] {
-  const { target, hold, principal, address, about, wallTimeMs } = found;
-  return {
+  const { action, target, hold, about, wallTimeMs } = found;
+  const broken = {
     name: target,
     fence: hold.fence,
-    by: principal ?? (address === null ? "an unknown client" : `a client at ${address}`),
+    by: hold.by ?? describeActor(found),
     reason: about[0] ?? null,
     at: isoTime(wallTimeMs),
   };
+  if (action !== "jobCancelled") return broken;
+  // Released SDKs know no cancellation, but they abort the run's signal with this reason.
+  const reason = ["the run was cancelled", ...about.slice(1)].join(": ");
+  return { ...broken, reason, cancellation: { reason: about[1] ?? null } };
 }

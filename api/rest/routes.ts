@@ -15,6 +15,7 @@ import { traceIdOf } from "../http/request-headers.ts";
 import type { WatchContext } from "../watch/context.ts";
 import { bindBatchRoute } from "./batches/batch-routes.ts";
 import { bindBackupRoutes, bindSnapshotRoute } from "./cluster/backup-routes.ts";
+import { bindClientRoute } from "./cluster/client-routes.ts";
 import { bindClusterRoutes } from "./cluster/cluster-routes.ts";
 import { bindIdentityRoutes } from "./cluster/identity-routes.ts";
 import { bindOpsRoutes, type OpsInfo } from "./cluster/ops-routes.ts";
@@ -70,6 +71,7 @@ export function bindRestRoutes(app: Express, context: Context, node: NodeFacts &
   bindPrefixRoutes(router, context);
   bindDumpRoute(router, context);
   bindClusterRoutes(router, context, node);
+  bindClientRoute(router, context);
   bindIdentityRoutes(router, context);
   bindAuditRoute(router, context);
   bindSnapshotRoute(router, context);

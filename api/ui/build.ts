@@ -1,6 +1,6 @@
 /** Builds the web UI and replaces the given directory with it: `tsx api/ui/build.ts dist/ui`. */
 import { copyFileSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 
@@ -152,6 +152,26 @@ const withoutAttachments: Plugin = {
     })),
 };
 
+/**
+ * esbuild makes a chunk for each set of views that share a module, which would split the shell into
+ * a dozen small files that compress badly. The shell is always loaded first, so this lets every
+ * lazy part import all of it, and it stays in one file.
+ */
+const wholeShell: Plugin = {
+  name: "whole-shell",
+  setup: ({ onResolve, onLoad }) => {
+    onResolve({ filter: /^\..*\.tsx$/ }, ({ kind, path, resolveDir }) => {
+      if (kind !== "dynamic-import") return undefined;
+      // The path enters the chunk's hash, so it must not depend on where the checkout is.
+      return { path: relative(source("."), join(resolveDir, path)), namespace: "lazy" };
+    });
+    onLoad({ filter: /./, namespace: "lazy" }, ({ path }) => ({
+      contents: `import "./main.tsx"; export * from ${JSON.stringify(`./${path}`)};`,
+      resolveDir: source("."),
+    }));
+  },
+};
+
 rmSync(to, { recursive: true, force: true });
 mkdirSync(to, { recursive: true });
 await build({
@@ -167,6 +187,7 @@ await build({
   legalComments: "linked",
   logLevel: "warning",
   plugins: [
+    wholeShell,
     withoutUnusedSdk,
     withoutHolds,
     ...withoutUnusedCalls,

@@ -10,9 +10,12 @@ import { authorization, needsSignIn, token } from "./session.ts";
 
 /** The API of the node that served this page, also behind a proxy that adds a path. */
 export const base = new URL(".", location.href).href.replace(/\/$/, "");
+/** How a console appears in the list of clients. */
+export const consoleName = "Keyhold console";
 /** Shared by all views. */
 export const client = createClient({
   endpoints: [base],
+  name: consoleName,
   requestTimeoutMs: 8_000,
   token: token.value === null ? undefined : () => token.value ?? "",
   json: jsonAsWritten,

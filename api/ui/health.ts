@@ -51,11 +51,19 @@ function quorumHealthOf(nodes: readonly NodeView[]): Health {
   const partitioned =
     leader === undefined ? [] : voters.filter(({ status }) => status?.leaderId === null);
   // A quarantined node does not vote.
-  const available = voters.filter(
+  const running = voters.filter(
     (node) => !isUnreachable(node) && !node.status?.quarantined && !partitioned.includes(node),
   );
+  const lags = ({ id }: NodeView) =>
+    leader?.status?.members.some((member) => member.id === id && member.lagging) === true;
+  const available = running.filter((node) => !lags(node));
   const missing = listed(voters.filter((node) => !available.includes(node)).map(({ id }) => id));
-  const start = `${partitioned.length > 0 ? "Start or reconnect" : "Start"} ${missing}`;
+  const down = listed(voters.filter((node) => !running.includes(node)).map(({ id }) => id));
+  const slow = listed(running.filter(lags).map(({ id }) => id));
+  const start = [
+    ...(slow === "" ? [] : [`Check the disk and the network of ${slow}`]),
+    ...(down === "" ? [] : [`${partitioned.length > 0 ? "Start or reconnect" : "Start"} ${down}`]),
+  ].join(". ");
   const spare = available.length - (Math.floor(voters.length / 2) + 1);
   const count = `${available.length} of ${voters.length} voters ${available.length === 1 ? "is" : "are"} available`;
   if (spare < 0) {

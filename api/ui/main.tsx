@@ -44,6 +44,7 @@ const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
   locks: lazy(async () => (await import("./locks/locks-view.tsx")).LocksView),
   leases: lazy(async () => (await import("./leases-view.tsx")).LeasesView),
   jobs: lazy(async () => (await import("./jobs/jobs-view.tsx")).JobsView),
+  clients: lazy(async () => (await import("./clients/clients-view.tsx")).ClientsView),
   cluster: lazy(async () => (await import("./cluster-view.tsx")).ClusterView),
   admin: lazy(async () => (await import("./admin/admin-view.tsx")).AdminView),
 };

@@ -28,6 +28,7 @@ const labels = {
     title: "Activity",
     icon: "M14 8A6 6 0 1 1 2 8a6 6 0 0 1 12 0M8 4.5V8l2.5 1.5",
   },
+  clients: { group: "Config", title: "Clients", icon: "M2 3h12v8H2zM5.5 13.5h5M8 11v2.5" },
   locks: { group: "Coordination", title: "Locks", icon: "M3 7h10v7H3zM5 7V5a3 3 0 0 1 6 0v2" },
   leases: { group: "Coordination", title: "Leases", icon: "M4 2h8v2.5l-8 7V14h8v-2.5l-8-7z" },
   jobs: {
@@ -47,7 +48,7 @@ const labels = {
   },
 } as const;
 
-/** The key that selects each of `views`. */
+/** The key that selects each of the first `views`. */
 export const shortcuts: readonly string[] = [..."h1234567890"];
 
 export function titleOf(view: ViewName): string {
@@ -148,7 +149,7 @@ function ViewLink(props: {
         href={linkTo(view)}
         aria-current={isCurrent ? "page" : undefined}
         aria-keyshortcuts={shortcut}
-        title={`Shortcut: ${shortcut}`}
+        title={shortcut && `Shortcut: ${shortcut}`}
         onClick={onClick}
       >
         <svg viewBox="0 0 16 16" aria-hidden="true">

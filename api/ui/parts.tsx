@@ -129,8 +129,16 @@ export function Confirm(props: {
       restoreFocus(opener);
     };
   }, []);
+  // The browser reports a closed dialog late, when the user may have opened the next one.
+  const dismiss = (event: Event) => {
+    // A file input's `cancel` event bubbles.
+    if (event.type === "cancel" && event.target !== dialog.current) return;
+    if (dialog.current === null) return;
+    dialog.current.close();
+    onCancel();
+  };
   return (
-    <dialog ref={dialog} aria-label={title} onClose={onCancel}>
+    <dialog ref={dialog} aria-label={title} onCancel={dismiss} onClose={dismiss}>
       <form
         method="dialog"
         onSubmit={(event) => {
@@ -157,7 +165,7 @@ export function Confirm(props: {
         )}
         <div class="actions">
           <Busy isBusy={isBusy} />
-          <button type="button" onClick={() => dialog.current?.close()}>
+          <button type="button" onClick={dismiss}>
             {props.dismissal ?? "Cancel"}
           </button>
           <button

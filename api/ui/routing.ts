@@ -15,6 +15,7 @@ export const views = [
   "cluster",
   "admin",
   "jobs",
+  "clients",
 ] as const;
 export type ViewName = (typeof views)[number];
 

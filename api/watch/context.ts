@@ -5,6 +5,7 @@ import type { Contract, Schemas } from "../contract/contract.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../http/context.ts";
 import type { CallSource } from "../http/responder.ts";
 import type { FlowControl } from "../limits/flow-control.ts";
+import type { ClientListing } from "./connected-clients.ts";
 import type { LockNotices } from "./lock-notices.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 
@@ -13,6 +14,7 @@ export type WatchContext = RouteContext &
   AuthContext &
   Diagnostics &
   Shutdown &
+  ClientListing &
   FlowControl & { readonly contract: Contract; readonly calls: CallServer };
 
 /** Serves the `calls` of all sockets. `api/calls` implements it, on top of the REST operations. */

@@ -3,6 +3,7 @@ import type { Writable } from "node:stream";
 import type { Socket } from "socket.io";
 import { at } from "../../src/base/assert.ts";
 import type { Caller } from "../../src/service/service.ts";
+import { clientHeader, introductionIn } from "./connected-clients.ts";
 import { eventFrame, type SharedMessage, textFrame, watchNamespace } from "./frames.ts";
 import type { InboundBacklog, InboundBackpressure } from "./inbound.ts";
 import type { ClientConnection, Reply } from "./watch-clients.ts";
@@ -81,6 +82,9 @@ export function adaptSocket(
     },
     backlog,
     peer: socket.handshake.address,
+    introduction: introductionIn(
+      socket.handshake.auth["client"] ?? socket.handshake.headers[clientHeader],
+    ),
     setReading: (reading) => backpressure.setReading(reading),
     isConnected: () => socket.connected,
     disconnect: () => socket.disconnect(true),

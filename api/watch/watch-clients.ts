@@ -2,6 +2,7 @@ import { ByteBudget } from "../../src/flow/limits.ts";
 import type { Caller } from "../../src/service/service.ts";
 import { invalidRequest, problemShape } from "../contract/problem.ts";
 import { Confirmations } from "./confirmations.ts";
+import type { Introduction } from "./connected-clients.ts";
 import type { CallSession, CallSocket, WatchContext } from "./context.ts";
 import type { InboundBacklog } from "./inbound.ts";
 import { LockMessages } from "./lock-messages.ts";
@@ -26,6 +27,7 @@ export type ClientConnection = {
   readonly backlog: InboundBacklog;
   /** The client's address, for the log. */
   readonly peer: string;
+  readonly introduction: Introduction;
   /** Pauses or resumes reading from the client. */
   setReading(reading: boolean): void;
   isConnected(): boolean;
@@ -82,6 +84,13 @@ function createWatchClients(context: WatchContext): WatchClients {
       const client = createClient(connection, host, handshake);
       const { session, writer, calls } = client;
       clients.add(client);
+      const unlist = context.connected.add({
+        caller: connection.caller,
+        address: connection.peer,
+        transport: handshake === undefined ? "stream" : "socket",
+        introduction: connection.introduction,
+        watches: () => session.watches(),
+      });
       return {
         greet: () => session.greet(calls?.greeting()),
         receive: (event, message, reply) => receive(client, { event, message, reply }),
@@ -92,6 +101,7 @@ function createWatchClients(context: WatchContext): WatchClients {
         },
         gone() {
           clients.delete(client);
+          unlist();
           client.locks.close();
           calls?.close();
           session.dispose();
@@ -130,12 +140,14 @@ function createHost(context: WatchContext, clientCount: () => number): SessionHo
     encoder: createWatchEncoder(sharedBytesMax, () => context.service.historyEpoch()),
     targets: context.targetSets,
     budget: new ByteBudget(limits.watch.sendingBytesMax),
+    reportBudget: new ByteBudget(limits.watch.reportedCharactersMax),
     notices: createLockNotices(service),
     confirmations: new Confirmations(context, clientCount),
     checks: {
       open: contract.schema("WatchOpen"),
       ack: contract.schema("WatchAck"),
       confirm: contract.schema("WatchConfirm"),
+      report: contract.schema("WatchReport"),
       close: contract.schema("WatchClose"),
       keepalive: contract.schema("LeaseKeepalive"),
     },
@@ -188,6 +200,7 @@ function createClient(
   const session = new WatchSession(host, {
     caller: connection.caller,
     peer: connection.peer,
+    takesReports: handshake !== undefined,
     writer,
     failed,
     watchFailed: (error) => report(error, "watch"),
@@ -263,6 +276,7 @@ const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ["watch:open", ({ session }, message, reply) => session.open(message, reply)],
   ["watch:ack", ({ session }, message) => session.acknowledge(message)],
   ["watch:confirm", ({ session }, message) => session.confirm(message)],
+  ["watch:report", ({ session }, message, reply) => session.report(message, reply)],
   ["watch:close", ({ session }, message, reply) => session.close(message, reply)],
   ["lease:keepalive", ({ session }, message, reply) => session.keepalive(message, reply)],
   ["lock:acquire", ({ locks }, message, reply) => locks.acquire(message).then(reply)],

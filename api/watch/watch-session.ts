@@ -16,6 +16,7 @@ import { renewalsShape } from "../contract/wire-format.ts";
 import type { TargetSet, TargetSets } from "../limits/target-sets.ts";
 import { executeForHolder } from "../operations/holder-writes.ts";
 import { type Confirmations, confirmationGraceMs, confirmMs, notRenewed } from "./confirmations.ts";
+import type { ListedWatch } from "./connected-clients.ts";
 import type { WatchContext } from "./context.ts";
 import { type InboundBacklog, type InboundMessage, InboundQueue } from "./inbound.ts";
 import type { LockNotices, NoticeSink } from "./lock-notices.ts";
@@ -31,6 +32,7 @@ import {
   targetsMax,
   watchIdIn,
 } from "./watch-opening.ts";
+import { WatchReports } from "./watch-reports.ts";
 import { WatchStream } from "./watch-stream.ts";
 
 /** What all sessions of a node share. */
@@ -39,6 +41,7 @@ export type SessionHost = {
   readonly encoder: WatchEncoder;
   readonly targets: TargetSets;
   readonly budget: ByteBudget<SocketWriter>;
+  readonly reportBudget: ByteBudget<WatchReports>;
   readonly notices: LockNotices;
   readonly confirmations: Confirmations;
   readonly checks: MessageChecks;
@@ -53,6 +56,7 @@ export type MessageChecks = {
   readonly open: (value: unknown) => Result<Schemas["WatchOpen"], ValidationError>;
   readonly ack: (value: unknown) => Result<Schemas["WatchAck"], ValidationError>;
   readonly confirm: (value: unknown) => Result<Schemas["WatchConfirm"], ValidationError>;
+  readonly report: (value: unknown) => Result<Schemas["WatchReport"], ValidationError>;
   readonly close: (value: unknown) => Result<Schemas["WatchClose"], ValidationError>;
   readonly keepalive: (value: unknown) => Result<Schemas["LeaseKeepalive"], ValidationError>;
 };
@@ -61,6 +65,8 @@ export type SessionSocket = {
   readonly caller: Caller;
   /** The client's address. */
   readonly peer: string;
+  /** False for an event stream, whose client sends nothing after its request. */
+  readonly takesReports: boolean;
   readonly writer: SocketWriter;
   readonly backlog: InboundBacklog;
   /** Pauses or resumes reading from the client. */
@@ -88,6 +94,7 @@ type Opening = {
 type OpenStream = {
   readonly stream: WatchStream;
   readonly targets: TargetSet;
+  readonly reports: WatchReports | null;
   readonly release: Release;
 };
 
@@ -130,6 +137,13 @@ export class WatchSession {
       setReading: (reading) => socket.setReading(reading),
       scheduler: host.context.ports.scheduler,
     });
+  }
+
+  watches(): readonly ListedWatch[] {
+    return [...this.#streams.values()].map(({ targets: { targets }, reports }) => ({
+      targets,
+      reports,
+    }));
   }
 
   receive(message: InboundMessage): void {
@@ -221,6 +235,7 @@ export class WatchSession {
         heartbeatMs: this.#host.heartbeatMs,
         confirmMs,
       },
+      ...(this.#socket.takesReports && { reports: true }),
       ...(calls && { calls }),
     };
     this.#writer.send("hello", JSON.stringify(hello));
@@ -288,7 +303,10 @@ export class WatchSession {
   confirm(message: unknown): void {
     const stream = this.#streams.get(watchIdIn(message))?.stream;
     if (stream === undefined) return;
-    const checked = this.#host.checks.confirm(message);
+    // An invalid report must not end the watch, or delay the renewals.
+    const { report, ...request } = message as { readonly report?: unknown };
+    if (report !== undefined) this.#takeReport(watchIdIn(message), report);
+    const checked = this.#host.checks.confirm(request);
     const leaseIds = checked.ok ? allLeaseIds(checked.value.leaseIds ?? []) : undefined;
     if (leaseIds?.ok !== true) {
       const cause = checked.ok ? "A lease ID is out of range." : describeInvalid(checked.error);
@@ -324,6 +342,20 @@ export class WatchSession {
       renewed: (renewal) => send(renewal, () => stream.renewed(renewal, nowMs())),
       failed,
     });
+  }
+
+  /** `watch:report`. */
+  report(message: unknown, reply: (ack: object) => void): void {
+    const report = (message as { readonly report?: unknown } | null | undefined)?.report;
+    const taken = this.#takeReport(watchIdIn(message), report);
+    reply(taken.ok ? { ok: true } : { ok: false, error: problemShape(taken.error) });
+  }
+
+  #takeReport(watchId: string, report: unknown): Result<null, Problem> {
+    const reports = this.#streams.get(watchId)?.reports;
+    return reports
+      ? reports.take(this.#host.checks.report(report), this.#host.nowMs())
+      : err(invalidRequest("No watch with this watchId was opened with reports.", "/watchId"));
   }
 
   close(message: unknown, reply: (ack: Schemas["WatchCloseAck"]) => void): void {
@@ -452,6 +484,16 @@ export class WatchSession {
     const { context, encoder, heartbeatMs } = this.#host;
     const isConfirmed = request.confirm === true;
     const graceMs = isConfirmed ? confirmationGraceMs : graceHeartbeats * heartbeatMs;
+    const reports: WatchReports | null =
+      request.reports === true && this.#socket.takesReports
+        ? new WatchReports({
+            watch: opened.watch,
+            targets: targets.targets,
+            startRevision: opened.startRevision,
+            budget: this.#host.reportBudget,
+            ask: () => stream.askForReport(this.#host.nowMs()),
+          })
+        : null;
     const stream = new WatchStream(
       {
         watchId,
@@ -472,12 +514,13 @@ export class WatchSession {
             ? () => context.service.currentForMs() + graceMs
             : null,
         openedAtMs: isConfirmed ? receivedAtMs : null,
+        reports,
         errorOf: (error) => watchErrorFor(request, error),
         onEnd: () => this.#forget(watchId),
       },
       this.#host.nowMs(),
     );
-    this.#streams.set(watchId, { stream, targets, release });
+    this.#streams.set(watchId, { stream, targets, reports, release });
     reply({ ok: true, startRevision: opened.startRevision });
     this.#feed(stream);
   }
@@ -488,6 +531,7 @@ export class WatchSession {
     this.#streams.delete(watchId);
     this.#streamsToServe.delete(found.stream);
     this.#host.targets.release(found.targets);
+    found.reports?.clear();
     found.release();
   }
 

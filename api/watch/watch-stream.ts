@@ -6,6 +6,7 @@ import type { SharedTail } from "./frames.ts";
 import type { SocketWriter } from "./socket-writer.ts";
 import { WatchCredit } from "./watch-credit.ts";
 import type { WatchEncoder } from "./watch-encoder.ts";
+import type { WatchReports } from "./watch-reports.ts";
 
 export type WatchStreamOptions = {
   readonly watchId: string;
@@ -34,6 +35,8 @@ export type WatchStreamOptions = {
    * as a response, and counts its time from the request.
    */
   readonly openedAtMs: number | null;
+  /** Null unless the client reports what its program sees. */
+  readonly reports: WatchReports | null;
   readonly errorOf: (error: WatchReadError) => WatchEnd;
   /** Called once if the watch fails, after the error was sent. */
   readonly onEnd: () => void;
@@ -159,6 +162,10 @@ export class WatchStream {
     if (!this.#ended) this.#send("watch:renewed", renewal, nowMs);
   }
 
+  askForReport(nowMs: number): void {
+    if (!this.#ended) this.#send("watch:asked", "", nowMs);
+  }
+
   /** Whether `reportProgress` or the check for a slow consumer may have something to do. */
   needsTick(nowMs: number): boolean {
     const { openedAtMs, currentForMs, limits } = this.#options;
@@ -230,7 +237,8 @@ export class WatchStream {
       this.fail(this.#options.errorOf(next.error));
       return false;
     }
-    if (next.value.length === 0) {
+    const [first] = next.value;
+    if (first === undefined) {
       // An empty result need not mean that the watch has caught up. `next` scans a long history in
       // parts, and calls `onReady` again.
       if (!this.#synced && watch.revision >= this.#options.currentRevision()) {
@@ -240,6 +248,7 @@ export class WatchStream {
       this.#sendHeartbeatIfReached(nowMs);
       return false;
     }
+    this.#options.reports?.noteSent(first.revision, (next.value.at(-1) ?? first).revision);
     // All fragments go at once, so that nothing is buffered for a client that may never grant
     // credit.
     if (this.#options.takesFragments)

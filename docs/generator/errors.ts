@@ -34,6 +34,7 @@ const advice: Partial<Record<HttpCode, string>> = {
   limit_reached: "See [below](#limit_reached).",
   internal: "Search the node's log for the response's `Keyhold-Request-Id`.",
   overloaded: "See [below](#overloaded).",
+  not_ready: "Only `/readyz` returns it, as its result. Retry any other 503.",
   outcome_unknown: "Retry with the same `Idempotency-Key`, or read.",
   revision_not_reached: "Try another node.",
   quota_exceeded: "Delete data, or raise `KEYHOLD_MAP_BYTES_MAX`.",
@@ -59,6 +60,7 @@ const overloads: Record<OverloadLimit, string> = {
   batchTimeoutMs: "Such a request, or an operation in a batch, timed out before it started.",
   batchAnswerBytes:
     "The result does not fit into the batch's response or the socket's output. Send this read as a separate request.",
+  clientLists: "Too many lists of clients are waiting for other members or for reports.",
   callsInFlight:
     "Too many calls on one Socket.IO connection have no answer yet. With the title `Client has a backlog`, the call waited too long in the SDK.",
   followsMs: "A write that this one `follows` was rejected, or has not reached the log in time.",
@@ -130,9 +132,7 @@ Every error is \`application/problem+json\`. Match on \`code\`, which never chan
 
 ## HTTP errors to retry
 
-The SDK retries these until its deadline. Keep the \`Idempotency-Key\`, wait for
-\`retryAfterMs\` if it is present, and prefer another node. A 503 means that nothing was written. After \`outcome_unknown\` the write may
-have happened.
+The SDK retries these until its deadline. Other clients should [retry them too](../guides/retries.md#which-failures-can-be-retried).
 
 ${httpTable(httpCodes.filter(isRetryable))}
 

@@ -2,8 +2,10 @@ import { jsonDepthMax } from "../../api/contract/json-text.ts";
 import { defaultApiLimits as api } from "../../api/limits/defaults.ts";
 import { batchBytesMax } from "../../api/limits/work-queues.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
+import { clientListsMax } from "../../api/rest/cluster/client-routes.ts";
 import { windowSharesMax } from "../../api/watch/watch-credit.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts";
+import { reportCharactersMax, reportsPerSecondMax } from "../../api/watch/watch-reports.ts";
 import { depthMax, fileBytesMax } from "../../src/isomorphic/formats/reading.ts";
 import * as machine from "../../src/machine/limits.ts";
 import { membersMax } from "../../src/raft/limits.ts";
@@ -12,16 +14,17 @@ import { bytes, count, duration, table } from "./markdown.ts";
 
 const groups: Record<string, Record<string, string>> = {
   Requests: {
-    Value: bytes(machine.valueBytesMax),
+    Value: `${bytes(machine.valueBytesMax)}, or less with \`KEYHOLD_VALUE_BYTES_MAX\``,
     "JSON nesting in batches, transactions, rollouts, patches and references (a single put has no limit)":
       count(jsonDepthMax),
     "Key or lock name": bytes(machine.nameBytesMax),
-    "Owner or content type": bytes(machine.labelBytesMax),
+    "Owner, client name or content type": bytes(machine.labelBytesMax),
     Comment: bytes(machine.commentBytesMax),
     "`Idempotency-Key`": bytes(machine.requestIdBytesMax),
     Batch: `${batchOperationsMax} operations, ${bytes(batchBytesMax)}`,
     Transaction: `${machine.conditionsMax} conditions, ${machine.transactionWritesMax} writes, ${bytes(batchBytesMax)}`,
-    "Prefix delete": `${count(machine.rangeDeleteKeysMax)} keys; ${bytes(machine.rangeDeleteKeyBytesMax)} of key names; ${bytes(machine.rangeDeleteBytesMax)} of values if it has more than ${machine.transactionWritesMax} keys. A larger prefix is deleted in parts of up to ${machine.rangeDeletePartKeysMax} keys and ${bytes(partBytesMax)} of values; the last part can have more keys, and a part can have more bytes if clients write deleted keys again`,
+    "Prefix delete": `${count(machine.rangeDeleteKeysMax)} keys; ${bytes(machine.rangeDeleteKeyBytesMax)} of key names; ${bytes(machine.rangeDeleteBytesMax)} of values if it has more than ${machine.transactionWritesMax} keys`,
+    "One part of a larger prefix delete": `${machine.rangeDeletePartKeysMax} keys and ${bytes(partBytesMax)} of values, with [exceptions](../internals/flow-control.md#work-in-parts)`,
     "Config file read by the CLI": `${bytes(fileBytesMax)}, nested ${depthMax} levels deep`,
     "Any other request body": bytes(api.bodyBytesMax),
     "Request headers": `${api.headersMax}, ${bytes(api.headerBytesMax)} in total`,
@@ -41,7 +44,7 @@ const groups: Record<string, Record<string, string>> = {
   },
   Cluster: {
     Members: count(membersMax),
-    "History of each key": `${count(machine.versionsKeptDefault)} versions; ${machine.deletedKeptMs / 86_400_000} days after a delete`,
+    "History of each key, unless a policy sets it": `${count(machine.versionsKeptDefault)} versions; ${machine.deletedKeptMs / 86_400_000} days after a delete`,
     "Records of decided change requests": `${machine.changeRequestKeptMs / 86_400_000} days; at most ${count(machine.changeRequestsDecidedMax)}, and 1/${1 / machine.changeRequestQuotaShare} of the quota`,
     "Window for watches and reads at a revision": `${count(machine.revisionsKeptMax)} revisions, ${bytes(machine.historyBytesMax)} of superseded values`,
     "Requests remembered for idempotency": `${count(machine.requestsMax)}, for ${duration(machine.requestAgeMsMax)}`,
@@ -57,6 +60,7 @@ const groups: Record<string, Record<string, string>> = {
     "Targets after prefixes are narrowed to the caller's grants": count(narrowedTargetsMax),
     "Unacknowledged messages of one watch": count(api.watch.windowPackets),
     "Unacknowledged events of one watch": `${bytes(api.watch.windowBytes)}, divided by the watches on its socket; at least ${bytes(api.watch.windowBytes / windowSharesMax)}`,
+    "Report of one watch": `32 rejected keys, ${count(reportCharactersMax)} characters of key names, ${reportsPerSecondMax} a second`,
     "Message from a Socket.IO client": bytes(api.watch.messageBytesMax),
   },
   "Calls on one Socket.IO connection": {
@@ -69,8 +73,10 @@ const groups: Record<string, Record<string, string>> = {
     "Jobs with notices": `${count(api.calls.jobsPerSocketMax)}; ${count(api.calls.jobsMax)} for all connections of a node`,
   },
   "Each node": {
-    "Client connections": count(api.connectionsMax),
+    "Client connections": `${count(api.connectionsMax)}, or fewer if \`ulimit -n\` is low`,
     "Socket.IO clients": count(api.watch.socketsMax),
+    "Key names in the reports of all clients": `${count(api.watch.reportedCharactersMax)} characters. Further reports count as \`incomplete\``,
+    "Lists of clients in progress": `${clientListsMax}, and as many for other members`,
     "Waiting lock acquires": count(api.waitersMax),
     "Buffered output for all Socket.IO clients": bytes(api.watch.sendingBytesMax),
     "Buffered REST responses": bytes(api.responses.sendingBytesMax),
@@ -80,7 +86,8 @@ const groups: Record<string, Record<string, string>> = {
 
 export const limitsPage: string = `# Limits
 
-These limits are fixed. Rate limits, queue sizes and the storage quota are [settings](settings.md).
+These limits are fixed, except where a row says what changes them. Rate limits, queue sizes and the storage quota are
+[settings](settings.md).
 
 ${Object.entries(groups)
   .map(([title, limits]) => `## ${title}\n\n${table(["Limit", "Value"], Object.entries(limits))}`)

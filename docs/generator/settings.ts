@@ -8,12 +8,7 @@ function range(spec: OptionSpec): string {
   switch (spec.kind) {
     case "integer": {
       const format = spec.unit === "bytes" ? bytes : spec.unit === "port" ? String : count;
-      const span = `${format(spec.min)} to ${format(spec.max)}`;
-      if (spec.clamped?.max !== undefined)
-        return `${span}; values up to ${format(spec.clamped.max)} are clamped`;
-      return spec.clamped?.min === undefined
-        ? span
-        : `${span}; values down to ${format(spec.clamped.min)} are clamped`;
+      return `${format(spec.min)} to ${format(spec.max)}`;
     }
     case "boolean":
       return "`true`, `false`";
@@ -48,6 +43,7 @@ An invalid or unknown setting stops the start with [exit code](exit-codes.md) 2,
 - \`keyhold config check\` validates the settings, and warns about an unusable certificate, encryption key or token file. It
   opens no port and no data directory, and contacts no other service, so only a start finds problems there.
 - \`keyhold config print\` shows every value and its source.
+- Both also accept a systemd environment file in \`--config\`. \`keyhold server\` does not: systemd passes it that file's variables.
 
 ## Node settings
 

@@ -69,9 +69,11 @@ export const hostEnvironment: Environment = {
 /** Browsers offer `randomUUID` only in secure contexts, not on plain HTTP pages. */
 function newRequestId(): string {
   if (typeof crypto.randomUUID === "function") return crypto.randomUUID();
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) =>
-    byte.toString(16).padStart(2, "0"),
-  ).join("");
+  const digit = (count: number): number =>
+    (crypto.getRandomValues(new Uint8Array(1))[0] ?? 0) % count;
+  return "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, (place) =>
+    (place === "x" ? digit(16) : 8 + digit(4)).toString(16),
+  );
 }
 
 /** The value of an environment variable, or undefined if it is unset or empty. */

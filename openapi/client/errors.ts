@@ -48,7 +48,7 @@ export type KeyholdErrorCode =
   | wire.WatchErrorCode
   | ClientError["code"]
   | LockLost["code"]
-  | `job_${"failed" | "timed_out" | "interrupted" | "missed" | "unrecorded"}`
+  | `job_${"failed" | "timed_out" | "interrupted" | "cancelled" | "missed" | "unrecorded"}`
   | InvalidValue["code"];
 
 type Row = { readonly retryable: boolean; readonly meaning: string };
@@ -229,6 +229,7 @@ const rows = {
   job_failed: { retryable: false, meaning: "the job threw, or returned a failure" },
   job_timed_out: { retryable: false, meaning: "the job's run exceeded its time limit" },
   job_interrupted: { retryable: false, meaning: "the job's run was handed over or lost its lock" },
+  job_cancelled: { retryable: false, meaning: "an operator cancelled the job's run" },
   job_missed: { retryable: false, meaning: "no host ran a tick of the job" },
   job_unrecorded: { retryable: false, meaning: "the job succeeded, but that was not recorded" },
 } as const satisfies Record<KeyholdErrorCode, Row>;

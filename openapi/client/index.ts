@@ -2,12 +2,16 @@
 export type {
   AuditRecord,
   BackupStatus,
+  ClientPage,
+  ClientRejection,
   ClusterNodes,
   ClusterStatus,
+  ConnectedClient,
   ErrorCode,
   Grant,
   Job,
   JobPage,
+  JobPause,
   JobRunRecord,
   Lease,
   LeaseGranted,
@@ -24,7 +28,7 @@ export type {
   SnapshotLine,
   WatchTarget,
 } from "../generated/types.ts";
-export type { VoterChangeOptions } from "./admin/cluster.ts";
+export type { ClientListOptions, VoterChangeOptions } from "./admin/cluster.ts";
 export type {
   AuditOptions,
   IdentityClient,
@@ -127,7 +131,7 @@ export {
   type ProblemOf,
 } from "./errors.ts";
 export type { CallEnd, ClientHooks, OperationName, RetryEvent } from "./hooks.ts";
-export type { JobClient } from "./jobs/jobs.ts";
+export type { JobClient, JobControlOptions } from "./jobs/jobs.ts";
 export type { JobRun, OnceOptions, OnceResult } from "./jobs/once.ts";
 export type {
   JobContext,

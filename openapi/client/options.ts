@@ -1,3 +1,4 @@
+import { release } from "../generated/operations.ts";
 import { maskedUrl } from "./base/masked-url.ts";
 import type { JsonForm } from "./config/value.ts";
 import { type ClientTls, type Http, httpOf } from "./connection/host-fetch.ts";
@@ -14,6 +15,12 @@ export type ClientOptions = {
    * is a `token`, which needs the same header.
    */
   readonly endpoints: readonly string[];
+  /**
+   * The client's name in `keyhold clients`, and the default `owner` of its locks, leases and runs:
+   * up to 256 bytes, without control characters. Default, also for an empty string: the host name
+   * and process ID, or none in a browser.
+   */
+  readonly name?: string | undefined;
   /**
    * The one of `endpoints` to use while it works, such as the node in this client's zone. After a
    * failover, the client returns there once that node serves again. A URL that is not among
@@ -147,6 +154,8 @@ export type Settings = {
   readonly retry: RetryOptions;
   readonly callsOver: "socket" | "rest";
   readonly headers: Readonly<Record<string, string>>;
+  /** Returns the `Keyhold-Client` header, which says who this client is. */
+  readonly introduction: () => string;
   /**
    * Returns the current `Authorization` header for a URL under an endpoint. Undefined if the client
    * has no credentials.
@@ -199,7 +208,12 @@ export function callTimeoutMs(settings: Settings, timeoutMs: number | undefined)
 export function toSettings(options: ClientOptions): Settings {
   if (options.endpoints.length === 0)
     throw new TypeError("endpoints is empty: pass the URL of at least one node");
-  const environment = { ...hostEnvironment, ...options.environment };
+  const name = nameIn(options);
+  const environment: Environment = {
+    ...hostEnvironment,
+    ...(name && { owner: () => name }),
+    ...options.environment,
+  };
   if (
     hasOwnAuthorization(options) &&
     options.endpoints.some((endpoint) => basicOf(endpoint) !== undefined)
@@ -227,6 +241,7 @@ export function toSettings(options: ClientOptions): Settings {
     },
     callsOver: callsOverOf(options),
     headers: { ...options.headers },
+    introduction: introductionOf(name, environment),
     authorization: authorizationOf(options.token, environment) ?? basicAuthorization(options),
     rotatesToken: typeof options.token === "function",
     hooks: options.hooks ?? {},
@@ -238,6 +253,47 @@ export function toSettings(options: ClientOptions): Settings {
       return readTls?.();
     },
   };
+}
+
+/** A client works without its name, so a wrong one only warns. */
+function nameIn({ name, environment }: ClientOptions): string | undefined {
+  if (name === undefined || name === null || name === "") return undefined;
+  if (isName(name)) return name;
+  const { warn } = { ...hostEnvironment, ...environment };
+  warn?.("name is ignored: it must be a string of at most 256 bytes, without control characters");
+  return undefined;
+}
+
+function isName(name: unknown): name is string {
+  if (typeof name !== "string" || /[\p{Cc}\p{Cs}]/u.test(name)) return false;
+  return new TextEncoder().encode(name).length <= 256;
+}
+
+/**
+ * The id is drawn at the first connection, because some hosts have no randomness while a module
+ * loads. It is not first from `environment`, where two clients of a test may get the same one.
+ */
+function introductionOf(
+  given: string | undefined,
+  { owner, newRequestId }: Environment,
+): Settings["introduction"] {
+  let id: string | undefined;
+  return () => {
+    id ??= unlessThrown(hostEnvironment.newRequestId) ?? unlessThrown(newRequestId);
+    const name = given ?? unlessThrown(owner);
+    return String(
+      new URLSearchParams({ ...(id && { id }), release, ...(isName(name) && { name }) }),
+    );
+  };
+}
+
+/** A host may lack `crypto`, and an owner may exist only during a request. Neither may end a watch. */
+function unlessThrown(read: (() => string | undefined) | undefined): string | undefined {
+  try {
+    return read?.();
+  } catch {
+    return undefined;
+  }
 }
 
 /** An unlisted URL is not added, because a typing error would then go unnoticed, and get the token. */

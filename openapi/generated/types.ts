@@ -463,7 +463,8 @@ export interface paths {
          * Inspect a job
          * @description Returns the job's schedule, health and last runs.
          *
-         *     A scheduler need not poll. It can watch the job's lock for `lockReleased`, which follows every run and every request for a retry.
+         *     A scheduler need not poll. It can watch the job's lock for `lockReleased`, which follows every run, every request for one, and
+         *     the end of a pause.
          */
         readonly get: operations["getJob"];
         /**
@@ -476,7 +477,7 @@ export interface paths {
         /**
          * Remove a job
          * @description Forgets the job with all its ticks, so a caller that names a finished tick runs it again. Remove a job that is retired, or whose
-         *     tick is wrongly in the future. A scheduler that still runs creates it again. Returns 409 `job_blocked` during a run.
+         *     tick is wrongly in the future. A scheduler that still runs creates it again. Returns 409 `job_blocked` during a run or a pause.
          */
         readonly delete: operations["deleteJob"];
         readonly options?: never;
@@ -511,7 +512,8 @@ export interface paths {
          *     Ticks only rise. A tick starts again only after `retryJob`, or after an interruption if `attemptsMax` allows it. Otherwise the
          *     response is 409:
          *
-         *     - `tick_taken`: this tick has already started. `run` shows how it went.
+         *     - `tick_taken`: this tick has already started. `run` shows how it went. With `skipped`, a pause or a cancellation keeps the tick
+         *       from starting, and `run` is null.
          *     - `job_blocked`: an earlier run or another holder has the lock, and this tick has not started. Try again with a new
          *       `Idempotency-Key`.
          *     - `tick_behind`: a higher tick has started, and none of the last runs has this one. Report that, because it will not run.
@@ -581,6 +583,133 @@ export interface paths {
          *     taken and released, which notifies the schedulers that watch it.
          */
         readonly post: operations["retryJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/jobs/{name}/pause": {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: never;
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Pause a job
+         * @description Until `resumeJob`, no tick, rerun or retry starts. A run in progress continues, and a trigger still starts. The ticks of the pause
+         *     are skipped: they do not run after it, and do not count as missed. They are the times between the pause and its end on the leader's
+         *     clock. Any other tick can start after it. Requires cluster version 14.
+         */
+        readonly post: operations["pauseJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/jobs/{name}/resume": {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: never;
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Resume a paused job
+         * @description Ends the pause. The job continues with its next tick, and a rerun or a retry that has waited can start. Requires cluster version 14.
+         */
+        readonly post: operations["resumeJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/jobs/{name}/trigger": {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: never;
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Request one run now
+         * @description Requests a run beside the scheduled ones, also during a pause. This runs nothing: the job shows the request as its `retry`, and the
+         *     next `startJob` with that tick takes it. The tick is the leader's time, but never a whole second. It does not count as the job's
+         *     highest tick, so it rules out no other. After an interruption, it starts again only after `retryJob`. Requires cluster version 14.
+         */
+        readonly post: operations["triggerJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/v1/jobs/{name}/cancel": {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: never;
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Cancel a run
+         * @description Records the run in progress as `failed` and `cancelled`, and breaks its hold. If no run is in progress and the highest tick was
+         *     interrupted, it cancels that tick. The tick starts again only after `retryJob`. It also withdraws a trigger and a retry that have not
+         *     started. Later ticks still start, unless the job is paused. Returns 404 `run_not_found` if there is nothing to cancel. Requires
+         *     cluster version 14.
+         */
+        readonly post: operations["cancelJob"];
         readonly delete?: never;
         readonly options?: never;
         readonly head?: never;
@@ -1744,6 +1873,30 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/v1/clients": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * List the connected clients, and whether they have a change
+         * @description Lists the open sockets and event streams of all members, ordered by `id`. A program that only polls is not listed. The node
+         *     waits up to 1.5 seconds for the other members, and names those that it lacks in `missing`.
+         *
+         *     The caller sees a watch only for the keys that it may read, and `prefix` or `key` must select one of those. With
+         *     `read:identity`, it also sees addresses, principals, token IDs and, without a filter, the clients that watch no such key.
+         */
+        readonly get: operations["listClients"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/v1/cluster/members": {
         readonly parameters: {
             readonly query?: never;
@@ -2249,7 +2402,8 @@ export interface paths {
         /**
          * Readiness probe
          * @description A node is ready when it knows a leader, is at most 1,000 committed entries behind in applying, is not recovering lost log
-         *     entries, knows of no store that has replaced its own, and is not shutting down.
+         *     entries, knows of no store that has replaced its own, and is not shutting down. A follower must also be able to serve a
+         *     linearizable read, which it tests in the background.
          */
         readonly get: operations["getReadiness"];
         readonly put?: never;
@@ -2636,6 +2790,10 @@ export interface components {
             readonly reason: string | null;
             /** Format: date-time */
             readonly at: string;
+            /** @description Present if `cancelJob` broke the hold. The outer `reason` then says so too. */
+            readonly cancellation?: {
+                readonly reason: string | null;
+            };
         };
         /**
          * @description The latest request to release a lock held under this lease. Absent if there was none. The hold that `fence` names may have
@@ -2799,7 +2957,7 @@ export interface components {
             readonly revision: components["schemas"]["Revision"];
         };
         /** @enum {string} */
-        readonly AuditAction: "rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted" | "tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered" | "lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked" | "memberAdded" | "memberUpdated" | "memberPromoted" | "memberRemoved" | "storeRestored" | "configPurged" | "historyCompacted" | "jobRetried" | "jobDeleted" | "policyPut" | "policyDeleted" | "schemaPut" | "schemaDeleted" | "approvalOverridden";
+        readonly AuditAction: "rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted" | "tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered" | "lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked" | "memberAdded" | "memberUpdated" | "memberPromoted" | "memberRemoved" | "storeRestored" | "configPurged" | "historyCompacted" | "jobRetried" | "jobDeleted" | "jobPaused" | "jobResumed" | "jobTriggered" | "jobCancelled" | "policyPut" | "policyDeleted" | "schemaPut" | "schemaDeleted" | "approvalOverridden";
         readonly AuditRecord: {
             /** Format: int64 */
             readonly number: number;
@@ -3007,7 +3165,7 @@ export interface components {
          * @description Identifies a run of a job. With a schedule, it is the scheduled time in Unix milliseconds. Otherwise it is any rising integer.
          */
         readonly Tick: number;
-        /** @description The highest tick that the job has started, or null. */
+        /** @description The highest tick that the job has started, or null. Triggered ticks do not count. */
         readonly HighestTick: components["schemas"]["Tick"] | null;
         /** @description The run that caused the error, without its `error`. Null if the lock is not held by a run. */
         readonly ConflictingRun: components["schemas"]["JobRunRecord"] | null;
@@ -3048,12 +3206,17 @@ export interface components {
              *     it had lost it.
              */
             readonly handedOver?: boolean;
+            /** @description True if `cancelJob` ended the run. Its outcome is `failed`, and `error` says who cancelled it and why. */
+            readonly cancelled?: boolean;
+            /** @description True if `triggerJob` requested this tick. */
+            readonly triggered?: boolean;
             /** Format: int64 */
             readonly timeLimitMs: number | null;
         };
         readonly Job: {
             readonly name: components["schemas"]["Key"];
             readonly schedule: components["schemas"]["JobSchedule"] | null;
+            /** @description Also null if that tick was interrupted and a trigger waits in a pause, so that schedulers start the trigger. */
             readonly tick: components["schemas"]["HighestTick"];
             /** @description The last runs. The one that started last comes first. From cluster version 9, a success precedes all other attempts of its tick. */
             readonly runs: readonly components["schemas"]["JobRunRecord"][];
@@ -3062,8 +3225,14 @@ export interface components {
              * @description At least this many ticks were passed over without a run.
              */
             readonly missed: number;
-            /** @description A requested retry that has not started yet. */
+            /** @description A trigger that has not started yet, or else such a retry. A scheduler starts its tick. */
             readonly retry: components["schemas"]["JobRetry"] | null;
+            readonly paused?: components["schemas"]["JobPause"];
+            /** @description The last ten pauses that have ended, the latest first, in Unix milliseconds on the leader's clock. No tick in them starts. */
+            readonly skipped?: readonly {
+                readonly from: components["schemas"]["Tick"];
+                readonly to: components["schemas"]["Tick"];
+            }[];
             readonly legacyKey: components["schemas"]["LegacyKey"];
             /**
              * @description The first of these that applies, by the node's clock and with a minute of grace:
@@ -3071,7 +3240,9 @@ export interface components {
              *     - `hung`: a run is past its time limit. If it has none, a later tick is due.
              *     - `ahead`: the job has a schedule, and its highest tick is in the future.
              *     - `overdue`: a tick is due, and no run is in progress.
-             *     - `failing`: the highest tick that has ended did not succeed.
+             *     - `failing`: the highest tick that has ended did not succeed, or a triggered run since then. Cancelled ticks do not count.
+             *
+             *     While the job is paused, no tick is due.
              * @enum {string}
              */
             readonly health: "ok" | "hung" | "ahead" | "overdue" | "failing";
@@ -3080,10 +3251,22 @@ export interface components {
         };
         readonly JobRetry: {
             readonly tick: components["schemas"]["Tick"];
-            /** @description The principal that requested it, or null if authentication was off. */
+            /** @description The principal that requested it. If authentication was off, a trigger's `by` or null. */
             readonly by: string | null;
             /** Format: date-time */
             readonly requestedAt: string;
+            /** @description True for a trigger. */
+            readonly triggered?: boolean;
+            /** @description A trigger's reason. */
+            readonly reason?: string;
+        };
+        /** @description Who paused a job, when and why. */
+        readonly JobPause: {
+            /** @description The principal. With authentication off, the request's `by`, or a text with the client's address. */
+            readonly by: string;
+            readonly reason: string | null;
+            /** Format: date-time */
+            readonly pausedAt: string;
         };
         readonly JobPage: {
             readonly items: readonly components["schemas"]["Job"][];
@@ -3139,6 +3322,8 @@ export interface components {
              * @description At least this many ticks were passed over just before this one.
              */
             readonly missed: number;
+            /** @description True if `triggerJob` requested this tick. */
+            readonly triggered?: boolean;
             readonly legacyKey: components["schemas"]["LegacyKey"];
         };
         readonly JobFinishRequest: {
@@ -3161,12 +3346,54 @@ export interface components {
             readonly outcome: components["schemas"]["JobEnding"];
         };
         readonly JobRetryRequest: {
-            /** @description A tick among the last runs. Default: the highest. */
+            /** @description A tick among the last runs. Default: the highest, or a triggered one that has started since. */
             readonly tick?: components["schemas"]["Tick"];
         };
         readonly JobRetryRequested: {
             readonly name: components["schemas"]["Key"];
             readonly tick: components["schemas"]["Tick"];
+        };
+        readonly JobControlRequest: {
+            /** @description A label for the requester. With authentication on, the principal is used instead. */
+            readonly by?: components["schemas"]["Owner"];
+            /** @description The audit log records it, and every reader of the lock may see it. */
+            readonly reason?: string;
+        };
+        readonly JobResumeRequest: {
+            /** @description The audit log records it, and every reader of the lock may see it. */
+            readonly reason?: string;
+        };
+        readonly JobCancelRequest: {
+            /** @description A label for the requester. With authentication on, the principal is used instead. */
+            readonly by?: components["schemas"]["Owner"];
+            /** @description The audit log records it, and every reader of the lock may see it. */
+            readonly reason?: string;
+            /** @description Cancel only the run or the request that has this tick. */
+            readonly tick?: components["schemas"]["Tick"];
+        };
+        readonly JobPaused: {
+            readonly name: components["schemas"]["Key"];
+            /** @description False if the job was already paused. That pause stays as it is. */
+            readonly changed: boolean;
+            readonly paused: components["schemas"]["JobPause"];
+        };
+        readonly JobResumed: {
+            readonly name: components["schemas"]["Key"];
+            /** @description False if the job was not paused. */
+            readonly changed: boolean;
+        };
+        readonly JobTriggered: {
+            readonly name: components["schemas"]["Key"];
+            /** @description False if a trigger was already waiting. `tick` is then that trigger's, and the job runs once. */
+            readonly changed: boolean;
+            readonly tick: components["schemas"]["Tick"];
+        };
+        readonly JobCancelled: {
+            readonly name: components["schemas"]["Key"];
+            /** @description The cancelled run, without its `error`. Null if only requests were withdrawn. */
+            readonly run: components["schemas"]["JobRunRecord"] | null;
+            /** @description The ticks of the trigger and the retry that were withdrawn. */
+            readonly withdrawn: readonly components["schemas"]["Tick"][];
         };
         readonly JobDeleted: {
             readonly name: components["schemas"]["Key"];
@@ -4025,6 +4252,83 @@ export interface components {
                 readonly bytes: number;
             }[];
         };
+        readonly ClientPage: {
+            readonly storeId: string;
+            /** @description The node that made this page. */
+            readonly node: string;
+            /** @description The revision that each `state` refers to. */
+            readonly revision: components["schemas"]["Revision"];
+            readonly items: readonly components["schemas"]["ConnectedClient"][];
+            /** @description The cursor for the next page, or null on the last page. A short or empty page can still have a cursor. */
+            readonly cursor: string | null;
+            /** @description The members whose clients this page lacks. */
+            readonly missing: readonly {
+                readonly node: string;
+                /**
+                 * @description `too_old`: its release is older than 1.3.0. `refused`: it responded with an error, such as `overloaded`.
+                 * @enum {string}
+                 */
+                readonly reason: "unreachable" | "too_old" | "refused";
+            }[];
+        };
+        /** @description One connection. Its `id`, `name`, `release` and reports are the client's own claims. */
+        readonly ConnectedClient: {
+            /** @description The same for all connections of a client, on any node. If the client sends none, it equals `connection`. */
+            readonly id: string;
+            /** @description Unique to this connection. */
+            readonly connection: string;
+            /** @description Several clients may have the same name. */
+            readonly name: string | null;
+            /** @description The release of the SDK. Those up to 1.2.0 send none. */
+            readonly release: string | null;
+            readonly node: string;
+            /** @enum {string} */
+            readonly transport: "socket" | "stream";
+            /**
+             * Format: int64
+             * @description Unix time in milliseconds, by the clock of `node`.
+             */
+            readonly connectedAtMs: number;
+            /** @description The watched prefixes, narrowed to what the caller may read. */
+            readonly prefixes: readonly string[];
+            /** @description The single keys that it watches besides. */
+            readonly keys: readonly string[];
+            /**
+             * @description Covers the watches that match the filter. `current`: the program uses every change up to the page's `revision`.
+             *     `rejected`: it has handled those changes, and does not use one of them. `behind`: it has not confirmed them yet.
+             *     `unknown`: none of those watches reports, or one reports that it is `uncertain`.
+             * @enum {string}
+             */
+            readonly state: "current" | "behind" | "rejected" | "unknown";
+            /**
+             * Format: int64
+             * @description The program has handled every change up to this revision. 0 before its first report, and null if none of those watches reports.
+             */
+            readonly revision: number | null;
+            /** @description The rejections that concern a key in the filter. Empty unless `state` is `rejected`. */
+            readonly rejected: readonly components["schemas"]["ClientRejection"][];
+            /** @description The program also lacks changes that `rejected` does not name. */
+            readonly incomplete?: boolean;
+            /** @description `prefixes`, `keys` or `rejected` was too long to list in full. */
+            readonly truncated?: boolean;
+            /** @description The address that the node sees, which may be that of a proxy. */
+            readonly address?: string;
+            readonly principal?: string | null;
+            readonly tokenId?: string | null;
+        };
+        /** @description A key whose stored value, or whose deletion, the program does not use. */
+        readonly ClientRejection: {
+            readonly key: components["schemas"]["Key"];
+            /**
+             * @description What stands in. `default` also covers the value of an earlier layer, and no value at all.
+             * @enum {string}
+             */
+            readonly fallback: "last_valid" | "default";
+            /** @description That of the rejected version, if the client names it. */
+            readonly modRevision?: components["schemas"]["Revision"];
+            /** @description The watched keys that the value refers to. The program does not get their values through this key either. */
+            readonly references?: readonly components["schemas"]["Key"][];
+        };
         readonly ClusterNodes: {
             readonly nodes: readonly {
                 readonly id: string;
@@ -4203,6 +4507,8 @@ export interface components {
              * @description The number of the leader's entries that the member has not acknowledged. Null unless the responding node is the leader.
              */
             readonly lagEntries: number | null;
+            /** @description Whether the member needs more than an election timeout to store a committed entry, so that a quorum should not rely on it. Only the leader reports it, and releases up to 1.2.0 do not. */
+            readonly lagging?: boolean;
             /**
              * Format: int64
              * @description The highest cluster version that the member supports. Null until it has published one.
@@ -4570,6 +4876,11 @@ export interface components {
             readonly status?: 409;
             /** @example Tick has already started */
             readonly title?: string;
+            /**
+             * @description The tick does not start because the job is paused, the tick was due in a pause, or its trigger was withdrawn.
+             * @enum {string}
+             */
+            readonly skipped?: "paused" | "wasPaused" | "withdrawn";
             readonly tick: components["schemas"]["HighestTick"];
             readonly run: components["schemas"]["ConflictingRun"];
         };
@@ -4580,6 +4891,8 @@ export interface components {
             readonly status?: 409;
             /** @example Job's lock is not free */
             readonly title?: string;
+            /** @description True if the job cannot be removed because it is paused. */
+            readonly paused?: boolean;
             readonly tick: components["schemas"]["HighestTick"];
             readonly run: components["schemas"]["ConflictingRun"];
         };
@@ -5186,6 +5499,8 @@ export interface components {
                  */
                 readonly confirmMs?: number;
             };
+            /** @description True if the connection accepts reports. Event streams and nodes up to version 1.2.0 omit it, and those nodes reject `reports` in `watch:open`. */
+            readonly reports?: boolean;
             /**
              * @description Present if the connection accepts `calls` and `ping`, and each of its watches has its own flow control. Event streams and
              *     nodes up to version 0.4.0 omit it.
@@ -5220,6 +5535,8 @@ export interface components {
             readonly heartbeat?: boolean;
             /** @description The client will send `watch:confirm`, which replaces heartbeats. `watch:synced` then has a `currentForMs` that counts from when the client sent this message. */
             readonly confirm?: boolean;
+            /** @description The client will send a `WatchReport` when what its program sees has changed. Until the first one, `listClients` shows it as `behind`. An event stream ignores this. */
+            readonly reports?: boolean;
             /** @description Split a revision larger than `messageBytesMax` into several messages, at event boundaries. */
             readonly fragments?: boolean;
             /** @description The store that `from.revision` belongs to. A different store rejects the watch with `store_changed`. */
@@ -5268,6 +5585,42 @@ export interface components {
         readonly WatchConfirm: {
             readonly watchId: components["schemas"]["WatchId"];
             readonly leaseIds?: readonly components["schemas"]["LeaseId"][];
+            /** @description Saves a `watch:report` of its own. An invalid report does not affect the rest of this request. */
+            readonly report?: components["schemas"]["WatchReport"];
+        };
+        /**
+         * @description What the program sees of a watch that was opened with `reports`. Send one after `watch:synced`, and again after the program
+         *     has handled further changes. Each replaces the last. It may name only keys that the watch covers, with 4,096 characters in
+         *     all. A watch may send ten a second. A report that the node does not accept ends no watch, but the client counts as `behind`
+         *     until the next one.
+         */
+        readonly WatchReport: {
+            /** @description The program has handled every change up to this revision. */
+            readonly revision: components["schemas"]["Revision"];
+            readonly rejected?: readonly components["schemas"]["ClientRejection"][];
+            /** @description The program also lacks changes that `rejected` does not name, for example because it has no valid config at all. */
+            readonly incomplete?: boolean;
+            /** @description The client cannot tell whether its program has every change. It is then listed as `unknown` in place of `current`. */
+            readonly uncertain?: boolean;
+        };
+        readonly WatchReportMessage: {
+            readonly watchId: components["schemas"]["WatchId"];
+            readonly report: components["schemas"]["WatchReport"];
+        };
+        readonly WatchReportAck: {
+            /** @constant */
+            readonly ok: true;
+        } | {
+            /** @constant */
+            readonly ok: false;
+            readonly error: components["schemas"]["Problem"];
+        };
+        /**
+         * @description A caller of `listClients` is waiting, and the node lacks a report of the latest changes. Respond with `watch:report`, which
+         *     then does not count toward the rate limit. A client that reports each change at once can ignore this message.
+         */
+        readonly WatchAsked: {
+            readonly watchId: components["schemas"]["WatchId"];
         };
         /**
          * @description The response to `watch:confirm`. It is ordered with the events, and waits for the changes that the node had applied. Before
@@ -6837,7 +7190,7 @@ export interface components {
          *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
          */
         readonly LockNameInQuery: components["schemas"]["Key"];
-        /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+        /** @description Makes the change even if no majority of the resulting voters responds and has caught up, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
         readonly ForceMembership: boolean;
         /** @description The change request's id. */
         readonly ChangeRequestId: components["schemas"]["Revision"];
@@ -6921,6 +7274,12 @@ export interface components {
          *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
          */
         readonly Timeout: number;
+        /**
+         * @description Describes the client for `listClients`, in the format of a query string. `name` has up to 256 bytes and no control characters.
+         *     `id` stays the same when the client reconnects. It and `release` have up to 64 letters, digits and `_.+-`. Each field is
+         *     optional, and an invalid one is ignored. A Socket.IO client sends this header, or the same text as `auth.client`.
+         */
+        readonly Client: string;
         /** @description Include the individual checks. The parameter's value is ignored and may be omitted. */
         readonly Verbose: string;
     };
@@ -7052,6 +7411,7 @@ export type JobSchedule = components['schemas']['JobSchedule'];
 export type JobRunRecord = components['schemas']['JobRunRecord'];
 export type Job = components['schemas']['Job'];
 export type JobRetry = components['schemas']['JobRetry'];
+export type JobPause = components['schemas']['JobPause'];
 export type JobPage = components['schemas']['JobPage'];
 export type JobPutRequest = components['schemas']['JobPutRequest'];
 export type JobScheduled = components['schemas']['JobScheduled'];
@@ -7062,6 +7422,13 @@ export type JobEnding = components['schemas']['JobEnding'];
 export type JobFinished = components['schemas']['JobFinished'];
 export type JobRetryRequest = components['schemas']['JobRetryRequest'];
 export type JobRetryRequested = components['schemas']['JobRetryRequested'];
+export type JobControlRequest = components['schemas']['JobControlRequest'];
+export type JobResumeRequest = components['schemas']['JobResumeRequest'];
+export type JobCancelRequest = components['schemas']['JobCancelRequest'];
+export type JobPaused = components['schemas']['JobPaused'];
+export type JobResumed = components['schemas']['JobResumed'];
+export type JobTriggered = components['schemas']['JobTriggered'];
+export type JobCancelled = components['schemas']['JobCancelled'];
 export type JobDeleted = components['schemas']['JobDeleted'];
 export type ReentryKey = components['schemas']['ReentryKey'];
 export type LockDelayMs = components['schemas']['LockDelayMs'];
@@ -7145,6 +7512,9 @@ export type SnapshotLease = components['schemas']['SnapshotLease'];
 export type SnapshotRow = components['schemas']['SnapshotRow'];
 export type SnapshotEnd = components['schemas']['SnapshotEnd'];
 export type BackupStatus = components['schemas']['BackupStatus'];
+export type ClientPage = components['schemas']['ClientPage'];
+export type ConnectedClient = components['schemas']['ConnectedClient'];
+export type ClientRejection = components['schemas']['ClientRejection'];
 export type ClusterNodes = components['schemas']['ClusterNodes'];
 export type ClusterStatus = components['schemas']['ClusterStatus'];
 export type Member = components['schemas']['Member'];
@@ -7252,6 +7622,10 @@ export type WatchSnapshot = components['schemas']['WatchSnapshot'];
 export type WatchSeq = components['schemas']['WatchSeq'];
 export type WatchAsksAck = components['schemas']['WatchAsksAck'];
 export type WatchConfirm = components['schemas']['WatchConfirm'];
+export type WatchReport = components['schemas']['WatchReport'];
+export type WatchReportMessage = components['schemas']['WatchReportMessage'];
+export type WatchReportAck = components['schemas']['WatchReportAck'];
+export type WatchAsked = components['schemas']['WatchAsked'];
 export type WatchConfirmed = components['schemas']['WatchConfirmed'];
 export type WatchRenewed = components['schemas']['WatchRenewed'];
 export type WatchSynced = components['schemas']['WatchSynced'];
@@ -7400,6 +7774,7 @@ export type ParameterRequestSince = components['parameters']['RequestSince'];
 export type ParameterFollows = components['parameters']['Follows'];
 export type ParameterStore = components['parameters']['Store'];
 export type ParameterTimeout = components['parameters']['Timeout'];
+export type ParameterClient = components['parameters']['Client'];
 export type ParameterVerbose = components['parameters']['Verbose'];
 export type HeaderKeyholdRevision = components['headers']['Keyhold-Revision'];
 export type HeaderKeyholdTerm = components['headers']['Keyhold-Term'];
@@ -9754,6 +10129,356 @@ export interface operations {
             readonly 507: components["responses"]["QuotaExceeded"];
         };
     };
+    readonly pauseJob: {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: {
+                /**
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "reason": "it deletes the wrong rows"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["JobControlRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The job is paused. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "invoices",
+                     *       "changed": true,
+                     *       "paused": {
+                     *         "by": "ann",
+                     *         "reason": "it deletes the wrong rows",
+                     *         "pausedAt": "2026-11-21T03:04:05.000Z"
+                     *       }
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["JobPaused"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["JobNotFound"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly resumeJob: {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: {
+                /**
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "reason": "the fix is deployed"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["JobResumeRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The job is not paused. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "invoices",
+                     *       "changed": true
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["JobResumed"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["JobNotFound"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
+    readonly triggerJob: {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: {
+                /**
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "reason": "the export was late"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["JobControlRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The request is recorded. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "invoices",
+                     *       "changed": true,
+                     *       "tick": 1795230245121
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["JobTriggered"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["JobNotFound"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+            readonly 507: components["responses"]["QuotaExceeded"];
+        };
+    };
+    readonly cancelJob: {
+        readonly parameters: {
+            readonly query?: {
+                /**
+                 * @description The name, with `-` in its place in the path: `/v1/locks/-/acquire?exactName=a//b`. Use this form behind a proxy if the name
+                 *     has empty segments, a leading or trailing slash, or special characters. Proxies normalize paths, but not query strings.
+                 *     `name` is an alias of this parameter, and the only spelling that nodes before 0.4.0 accept.
+                 */
+                readonly exactName?: components["parameters"]["LockNameInQuery"];
+            };
+            readonly header?: {
+                /**
+                 * @description Identifies the request for safe retries. Use a random UUID. A retry with the same key returns the outcome of the first
+                 *     attempt, on any node. A different request with the same key gets 422. Keys are scoped to the principal.
+                 */
+                readonly "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
+                /**
+                 * @description A `Keyhold-Position` that the client saw before the first attempt with this `Idempotency-Key`. Send the same value with
+                 *     every retry. If the request may have run and been forgotten since that position, the response is 504 `outcome_unknown`
+                 *     with `forgotten`.
+                 */
+                readonly "Keyhold-Request-Since"?: components["parameters"]["RequestSince"];
+                /**
+                 * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
+                 *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
+                 *     for its own.
+                 */
+                readonly "Keyhold-Store"?: components["parameters"]["Store"];
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path: {
+                /** @description The name, with slashes raw or as `%2F`. Send `-` if the name is in the query string. */
+                readonly name: components["parameters"]["LockName"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                /**
+                 * @example {
+                 *       "reason": "it deletes the wrong rows"
+                 *     }
+                 */
+                readonly "application/json": components["schemas"]["JobCancelRequest"];
+            };
+        };
+        readonly responses: {
+            /** @description The run has ended, and the requests are withdrawn. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "name": "invoices",
+                     *       "run": null,
+                     *       "withdrawn": [
+                     *         1795230245121
+                     *       ]
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["JobCancelled"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 404: components["responses"]["RunNotFound"];
+            readonly 413: components["responses"]["TooLarge"];
+            readonly 415: components["responses"]["UnsupportedMediaType"];
+            readonly 422: components["responses"]["RequestMismatch"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["WriteUnavailable"];
+            readonly 504: components["responses"]["OutcomeUnknown"];
+        };
+    };
     readonly runBatch: {
         readonly parameters: {
             readonly query?: never;
@@ -10554,6 +11279,12 @@ export interface operations {
                 /** @description The `id` of the last event that the client received. */
                 readonly "Last-Event-ID"?: components["schemas"]["Revision"];
                 /**
+                 * @description Describes the client for `listClients`, in the format of a query string. `name` has up to 256 bytes and no control characters.
+                 *     `id` stays the same when the client reconnects. It and `release` have up to 64 letters, digits and `_.+-`. Each field is
+                 *     optional, and an invalid one is ignored. A Socket.IO client sends this header, or the same text as `auth.client`.
+                 */
+                readonly "Keyhold-Client"?: components["parameters"]["Client"];
+                /**
                  * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
                  *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
                  *     for its own.
@@ -10604,6 +11335,12 @@ export interface operations {
         readonly parameters: {
             readonly query?: never;
             readonly header?: {
+                /**
+                 * @description Describes the client for `listClients`, in the format of a query string. `name` has up to 256 bytes and no control characters.
+                 *     `id` stays the same when the client reconnects. It and `release` have up to 64 letters, digits and `_.+-`. Each field is
+                 *     optional, and an invalid one is ignored. A Socket.IO client sends this header, or the same text as `auth.client`.
+                 */
+                readonly "Keyhold-Client"?: components["parameters"]["Client"];
                 /**
                  * @description The id of the store that this request is meant for, from `storeId` or the `Keyhold-Store` response header. Any other store
                  *     does nothing and returns 412 `store_changed`, so it never mistakes an earlier cluster's fencing token, lease or revision
@@ -13354,6 +14091,98 @@ export interface operations {
             readonly 500: components["responses"]["Internal"];
         };
     };
+    readonly listClients: {
+        readonly parameters: {
+            readonly query?: {
+                /** @description Only the clients that watch a key with this prefix. Their `state` then concerns only such keys. */
+                readonly prefix?: string;
+                /** @description As `prefix`, for one key. */
+                readonly key?: components["schemas"]["Key"];
+                /** @description The revision that a current client must have reached. Defaults to the latest. A cursor keeps that of the first page. */
+                readonly revision?: components["schemas"]["Revision"];
+                /** @description Only the clients of this node. Together with `revision`, this needs no leader. */
+                readonly local?: boolean;
+                /**
+                 * @description The maximum number of items in a page. The rows scanned and the page size (about 1 MiB of keys and values) are limited
+                 *     too, so a page may be short or empty even though more follow. Only a null cursor marks the end of the list.
+                 */
+                readonly limit?: components["parameters"]["Limit"];
+                /** @description The opaque pagination cursor from the previous page. */
+                readonly cursor?: components["parameters"]["Cursor"];
+            };
+            readonly header?: {
+                /**
+                 * @description The client's timeout in milliseconds, not counting a long poll (`holdMs` or `waitMs`). The node responds slightly earlier
+                 *     with what it knows by then, for example that nothing was written. The node's own request timeout, 5 s by default, is both
+                 *     the default and the maximum. Without this header, the time that a large write spends in a moving queue does not count.
+                 */
+                readonly "Keyhold-Timeout-Ms"?: components["parameters"]["Timeout"];
+            };
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description One page of results. */
+            readonly 200: {
+                headers: {
+                    readonly "Keyhold-Revision": components["headers"]["Keyhold-Revision"];
+                    readonly "Keyhold-Term": components["headers"]["Keyhold-Term"];
+                    readonly "Keyhold-Served-By": components["headers"]["Keyhold-Served-By"];
+                    readonly "Keyhold-Leader": components["headers"]["Keyhold-Leader"];
+                    readonly "Keyhold-Store": components["headers"]["Keyhold-Store"];
+                    readonly "Keyhold-Position": components["headers"]["Keyhold-Position"];
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    /**
+                     * @example {
+                     *       "storeId": "0b0e7a52-6f1c-4d0e-9a57-3c1d2e4f5a6b",
+                     *       "node": "n1",
+                     *       "revision": 50,
+                     *       "cursor": null,
+                     *       "missing": [
+                     *         {
+                     *           "node": "n3",
+                     *           "reason": "unreachable"
+                     *         }
+                     *       ],
+                     *       "items": [
+                     *         {
+                     *           "id": "6f1c0b52",
+                     *           "connection": "n2/mx4k2p1c/7",
+                     *           "name": "web-1",
+                     *           "release": "1.3.0",
+                     *           "node": "n2",
+                     *           "transport": "socket",
+                     *           "connectedAtMs": 1795248000000,
+                     *           "prefixes": [
+                     *             "payments/"
+                     *           ],
+                     *           "keys": [],
+                     *           "state": "rejected",
+                     *           "revision": 50,
+                     *           "rejected": [
+                     *             {
+                     *               "key": "payments/pool",
+                     *               "fallback": "last_valid",
+                     *               "modRevision": 49
+                     *             }
+                     *           ]
+                     *         }
+                     *       ]
+                     *     }
+                     */
+                    readonly "application/json": components["schemas"]["ClientPage"];
+                };
+            };
+            readonly 400: components["responses"]["InvalidRequest"];
+            readonly 401: components["responses"]["Unauthenticated"];
+            readonly 403: components["responses"]["PermissionDenied"];
+            readonly 500: components["responses"]["Internal"];
+            readonly 503: components["responses"]["Unavailable"];
+        };
+    };
     readonly addMember: {
         readonly parameters: {
             readonly query?: never;
@@ -13426,7 +14255,7 @@ export interface operations {
     readonly removeMember: {
         readonly parameters: {
             readonly query?: {
-                /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+                /** @description Makes the change even if no majority of the resulting voters responds and has caught up, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
                 readonly force?: components["parameters"]["ForceMembership"];
             };
             readonly header?: {
@@ -13533,7 +14362,7 @@ export interface operations {
     readonly promoteMember: {
         readonly parameters: {
             readonly query?: {
-                /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+                /** @description Makes the change even if no majority of the resulting voters responds and has caught up, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
                 readonly force?: components["parameters"]["ForceMembership"];
             };
             readonly header?: {
@@ -13581,7 +14410,7 @@ export interface operations {
     readonly replaceMember: {
         readonly parameters: {
             readonly query?: {
-                /** @description Makes the change even if the leader cannot reach a majority of the resulting voters, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
+                /** @description Makes the change even if no majority of the resulting voters responds and has caught up, which otherwise fails with 409 `no_live_majority`. The cluster is then unavailable until enough of them return. */
                 readonly force?: components["parameters"]["ForceMembership"];
             };
             readonly header?: {

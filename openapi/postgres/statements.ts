@@ -303,8 +303,11 @@ export class Statements {
     try {
       await this.#client.query(probe);
     } catch (error) {
-      if (sqlStateOf(error) === syntaxError) return "off";
-      if (sqlStateOf(error) !== failedTransaction) throw error;
+      const state = sqlStateOf(error);
+      if (state !== syntaxError && state !== failedTransaction) throw error;
+      // Until the status follows, `pg` would queue the next statement, and the filter see it too late.
+      if (this.#client.readyForQuery === false) await this.#client.query("");
+      if (state === syntaxError) return "off";
     }
     return "on";
   }

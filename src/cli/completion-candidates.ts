@@ -8,7 +8,19 @@ const timeoutMs = 700;
 const namesMax = 200;
 
 /** Subcommands whose first argument is a key. */
-const takesKey = ["get", "put", "del", "cp", "mv", "ls", "edit", "watch", "export", "env"];
+const takesKey = [
+  "get",
+  "put",
+  "del",
+  "cp",
+  "mv",
+  "ls",
+  "edit",
+  "watch",
+  "clients",
+  "export",
+  "env",
+];
 
 /**
  * Returns the completions of the last of `words`: subcommands, flags, choices, or the names of

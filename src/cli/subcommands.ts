@@ -28,7 +28,7 @@ export const subcommands: readonly Subcommand[] = [
     },
     {
       name: "job",
-      summary: "run a program on a schedule, on one host, or inspect jobs",
+      summary: "run a program on a schedule, on one host, or operate jobs",
       load: async () => (await import("./commands/job.ts")).defineJob,
     },
   ]),
@@ -59,6 +59,11 @@ export const subcommands: readonly Subcommand[] = [
       name: "watch",
       summary: "stream changes as they are committed",
       load: async () => (await import("./commands/watch.ts")).defineWatch,
+    },
+    {
+      name: "clients",
+      summary: "list connected clients, or wait until a change has reached them",
+      load: async () => (await import("./commands/clients.ts")).defineClients,
     },
     {
       name: "txn",

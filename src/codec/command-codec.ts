@@ -9,7 +9,8 @@
 // fields, tagged fields and `follows`. The request holds a fingerprint of all the bytes before it.
 // That includes the principal, so a remembered outcome belongs to the principal that sent the
 // request first. It excludes `checked` and `follows`, which may differ in a retry. A definition can
-// exclude a field of the body too, with `fingerprinted`.
+// exclude a field of the body too, with `fingerprinted`. For the exception while authentication is
+// turned on or off, see `firstSentBy`.
 //
 // A batch is `batchLayout`, the number of its commands, and each of them after its length.
 import { Buffer } from "node:buffer";
@@ -114,16 +115,20 @@ const originField = named(
  */
 const writer = createWriter(commandBytesMax + 512 * 1024);
 
+export type CommandToEncode = NewCommand & {
+  /** The principal that the fingerprint covers in place of `caller`, or null for none. */
+  readonly firstSentBy?: string | null | undefined;
+};
+
 /**
  * Encodes a command into bytes that the caller owns. Throws MalformedCommand with the invalid
  * field.
  */
-export function encodeCommand(command: NewCommand): Uint8Array {
+export function encodeCommand(command: CommandToEncode): Uint8Array {
   const { caller, request, origin, checked, follows, body } = command;
-  const standIn = request && definitionOf(body).fingerprinted?.(body);
+  const standIn = request && standInFor(command);
   // This comes first, because it uses the same writer.
-  const standInRequest =
-    standIn && decodeCommand(encodeCommand({ caller, request, body: standIn })).request;
+  const standInRequest = standIn && decodeCommand(encodeCommand(standIn)).request;
   writer.offset = 1;
   kindField.write(writer, body.kind);
   const { fields, optionalFields, taggedFields } = definitionOf(body);
@@ -158,6 +163,23 @@ export function encodeCommand(command: NewCommand): Uint8Array {
   if (origin !== undefined && isAudited(body)) originField.write(writer, origin);
   if (writer.offset > commandBytesMax) throw tooLong();
   return Buffer.from(writtenBytes(writer));
+}
+
+/** The command whose fingerprint this one takes, if it has none of its own. */
+function standInFor({
+  caller,
+  request,
+  body,
+  firstSentBy,
+}: CommandToEncode): NewCommand | undefined {
+  if (firstSentBy === null) return { caller: null, request, body };
+  if (firstSentBy !== undefined) {
+    // The fingerprint does not cover the credential.
+    const credential = { kind: "certificate" } as const;
+    return { caller: { kind: "principal", name: firstSentBy, credential }, request, body };
+  }
+  const fingerprinted = definitionOf(body).fingerprinted?.(body);
+  return fingerprinted && { caller, request, body: fingerprinted };
 }
 
 /**

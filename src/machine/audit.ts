@@ -1,5 +1,5 @@
 // The audit log has one record for each change to identity or membership, for each action on
-// another principal's lock or lease, for each retry or removal of a job, for each purge or
+// another principal's lock or lease, for each action of an operator on a job, for each purge or
 // requested compaction, for each change of a policy or schema, and for each override. It never
 // contains a value, apart from the rules of a policy.
 
@@ -10,7 +10,7 @@ export type AuditAction =
   | ("tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered")
   | ("memberAdded" | "memberUpdated" | "memberPromoted" | "memberRemoved")
   | ("lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked")
-  | ("jobRetried" | "jobDeleted")
+  | ("jobRetried" | "jobDeleted" | "jobPaused" | "jobResumed" | "jobTriggered" | "jobCancelled")
   | ("policyPut" | "policyDeleted" | "schemaPut" | "schemaDeleted" | "approvalOverridden")
   | ("storeRestored" | "configPurged" | "historyCompacted");
 
@@ -28,6 +28,10 @@ const lockActions: ReadonlySet<AuditAction> = new Set([
   "leaseRevoked",
   "jobRetried",
   "jobDeleted",
+  "jobPaused",
+  "jobResumed",
+  "jobTriggered",
+  "jobCancelled",
   "configPurged",
 ]);
 
@@ -57,6 +61,14 @@ export type Actor = {
   readonly requestId: string | null;
 };
 
+/** Names an actor to people. */
+export function describeActor({
+  principal,
+  address,
+}: Pick<Actor, "principal" | "address">): string {
+  return principal ?? (address === null ? "an unknown client" : `a client at ${address}`);
+}
+
 export type AuditEvent = {
   readonly action: AuditAction;
   /**
@@ -67,11 +79,12 @@ export type AuditEvent = {
   /**
    * Related names, depending on the action: a principal's new roles or lease limit, a token's
    * principal, the saved store, the approving members, the reason for breaking a lock, a lease's
-   * principal and the lock that owned it, a retried tick, the revisions of purged versions, the
-   * changed rules of a policy, or the reason and the keys of an override.
+   * principal and the lock that owned it, a job's tick and the reason for an action on it, the
+   * revisions of purged versions, the changed rules of a policy, or the reason and the keys of an
+   * override.
    */
   readonly about: readonly string[];
-  /** For `lockBroken`, from `breakNoticeSinceVersion` on. It is not listed. */
+  /** For `jobCancelled`, and for `lockBroken` from `breakNoticeSinceVersion` on. It is not listed. */
   readonly hold?: BrokenHold;
 };
 
@@ -82,6 +95,8 @@ export type BrokenHold = {
   readonly endedLeaseId: LeaseId | null;
   /** The principal of that lease. */
   readonly principal: string | null;
+  /** Who cancelled the run. Without authentication, the caller may have named itself. */
+  readonly by?: string;
 };
 
 /** A record as it is stored. */

@@ -5,7 +5,7 @@ import type { Result } from "../base/result.ts";
 import type { LogIndex, NodeId } from "../raft/types.ts";
 import type { Origin } from "./audit.ts";
 import type { AccessError, Grant, PrincipalCaller, TokenRecord } from "./caller.ts";
-import type { JobSchedule, RunEnding, RunView } from "./jobs/types.ts";
+import type { JobPause, JobSchedule, RunEnding, RunView, SkipCause } from "./jobs/types.ts";
 import type { KeyWrite } from "./rule-keys.ts";
 import type {
   Fence,
@@ -318,9 +318,15 @@ export type CommandBody =
       readonly outcome: RunEnding;
       readonly error: string | null;
     }
-  /** Lets a tick that did not succeed start once more. Null names the highest tick. */
+  /** Lets a tick that did not succeed start once more. Null names the newest tick. */
   | { readonly kind: "jobRetry"; readonly name: string; readonly tick: number | null }
   | { readonly kind: "jobDelete"; readonly name: string }
+  | ({ readonly kind: "jobPause" } & JobControl)
+  | { readonly kind: "jobResume"; readonly name: string; readonly reason: string | null }
+  /** Requests one run beside the scheduled ones. */
+  | ({ readonly kind: "jobTrigger" } & JobControl)
+  /** Ends the run in progress and withdraws the requests for runs: all, or those of `tick`. */
+  | ({ readonly kind: "jobCancel"; readonly tick: number | null } & JobControl)
   /**
    * A member publishes its instance id, the newest cluster version that it supports, how many
    * bytes of state it can store, and its protections if it has any.
@@ -576,10 +582,16 @@ export type CommandResults = {
     readonly attempt: number;
     readonly missed: number;
     readonly legacyKey: string | null;
+    readonly triggered?: true;
   };
   readonly jobFinish: { readonly tick: number; readonly attempt: number };
   readonly jobRetry: { readonly tick: number };
   readonly jobDelete: { readonly legacyKey: string | null };
+  /** `changed` is false if the job was already in the requested state. */
+  readonly jobPause: { readonly changed: boolean; readonly paused: JobPause };
+  readonly jobResume: { readonly changed: boolean };
+  readonly jobTrigger: { readonly changed: boolean; readonly tick: number };
+  readonly jobCancel: { readonly run: RunView | null; readonly withdrawn: readonly number[] };
   readonly memberHello: MemberKnown;
   readonly membershipAsk: { readonly noted: true };
   readonly rolePut: IdentityWritten;
@@ -647,12 +659,16 @@ export type CommandError =
   | { readonly kind: "jobNotFound" }
   /** The job has not kept such a run, or another principal started it. */
   | { readonly kind: "runNotFound" }
-  /** `run` is the latest attempt of the requested tick. */
-  | ({ readonly kind: "tickTaken" } & AboutJob)
+  /** The job has no run in progress and no request for one, or none of the given tick. */
+  | { readonly kind: "nothingToCancel" }
+  /** `run` is the latest attempt of the requested tick, or null if the tick is `skipped`. */
+  | ({ readonly kind: "tickTaken"; readonly skipped?: SkipCause } & AboutJob)
   /** The tick is below the highest one, which `run` has, and no kept run has it. */
   | ({ readonly kind: "tickBehind" } & AboutJob)
   /** The lock is not free. `run` is null if no run of the job holds it. */
   | ({ readonly kind: "jobBlocked" } & AboutJob)
+  /** A removal would end the pause. */
+  | ({ readonly kind: "jobPaused" } & AboutJob)
   /** The outcome of `run` does not allow this finish or retry. */
   | ({ readonly kind: "runConflict" } & AboutJob)
   /** The request id was used before with another body. */
@@ -702,6 +718,13 @@ export type CommandError =
   | { readonly kind: "roleFixed"; readonly role: string }
   /** The change would leave no valid admin token. */
   | { readonly kind: "lastAdmin" };
+
+/** `by` names the operator if authentication is off. */
+export type JobControl = {
+  readonly name: string;
+  readonly reason: string | null;
+  readonly by: string | null;
+};
 
 /** `tick` is the highest one that the job has started. */
 export type AboutJob = { readonly tick: number | null; readonly run: RunView | null };

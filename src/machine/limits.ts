@@ -79,10 +79,12 @@ export const batchCommandsMax = 32;
  * expiry exceeds it.
  */
 export const batchWorkMax = 1_024;
-/** Records of jobs. Each takes up to 12 KiB, and the leader reads all of them for its metrics. */
+/** Records of jobs. Each takes up to 16 KiB, and the leader reads all of them for its metrics. */
 export const jobsMax = 2_000;
 /** Runs that a job keeps. */
 export const jobRunsMax = 10;
+/** Ended pauses that a job keeps. */
+export const jobPausesMax = 10;
 /** Attempts that a caller may allow for an interrupted tick. */
 export const jobAttemptsMax = 100;
 /** UTF-8 bytes of a run's error. */

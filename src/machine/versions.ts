@@ -9,7 +9,7 @@
  * The newest cluster version that this release can apply. A new command or rule of apply requires
  * an unreleased version.
  */
-export const clusterVersionSupported = 13;
+export const clusterVersionSupported = 14;
 
 /**
  * Commands may carry their caller. A rule that only affects principals therefore needs no version
@@ -121,3 +121,6 @@ export const partBytesSinceVersion = 12;
 
 /** A transaction can be a part of a rollback, and compaction spares what the later parts need. */
 export const runningRollbacksSinceVersion = 13;
+
+/** A job can be paused, resumed and triggered, and its run can be cancelled. */
+export const jobControlsSinceVersion = 14;

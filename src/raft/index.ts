@@ -11,4 +11,6 @@ export {
   type RaftView,
 } from "./node.ts";
 export type { RaftOptions } from "./options.ts";
+export { isLagging } from "./progress.ts";
 export { hasQuorum } from "./quorum.ts";
+export { backgroundReadMark } from "./reads.ts";

@@ -11,6 +11,7 @@ import { err, ok, type Result } from "../base/result.ts";
 import { memberIdsMax, membersMax, validateMembership } from "./limits.ts";
 import { hasCommittedInTerm } from "./log.ts";
 import { membersOf } from "./members.ts";
+import { isLagging, lagTicksOf } from "./progress.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
 import type {
   MemberAddress,
@@ -41,8 +42,8 @@ export function membershipAfter(
 }
 
 /**
- * Rejects a change whose new voters have no live majority. A membership takes effect when it is
- * appended (§4.1), so nothing could be committed afterwards, not even a revert.
+ * Rejects a change whose new voters have no majority that responds and keeps up. A membership takes
+ * effect when it is appended (§4.1), so nothing could be committed afterwards, not even a revert.
  */
 function quorumLossError(
   raft: Raft,
@@ -51,6 +52,7 @@ function quorumLossError(
 ): MembershipChangeError | null {
   if (votersOutgoing.length === 0) return null;
   const unreachable = voters.filter((id) => {
+    if (lags(raft, leader, id)) return true;
     const silentTicks = leader.progress.get(id)?.silentTicks ?? null;
     return (
       id !== raft.options.id && (silentTicks === null || silentTicks > raft.options.electionTicks)
@@ -60,11 +62,16 @@ function quorumLossError(
   // In a leader's first election timeout, a live voter's first response may still be in flight.
   const isTooEarly = unreachable.some((id) => {
     const progress = leader.progress.get(id);
-    return progress?.recentActive === true && progress.matchIndex === 0;
+    return progress?.recentActive === true && progress.matchIndex === 0 && !lags(raft, leader, id);
   });
   return isTooEarly
     ? { kind: "changeInProgress" }
     : { kind: "noLiveMajority", voters, unreachable };
+}
+
+function lags(raft: Raft, leader: LeaderState, id: NodeId): boolean {
+  const progress = leader.progress.get(id);
+  return progress !== undefined && isLagging({ lagTicks: lagTicksOf(progress) }, raft.options);
 }
 
 /** Whether `membership`, once committed, already has the result that `change` requests. */
@@ -211,7 +218,7 @@ export function promotionError(
     progress?.recentActive === true ||
     (progress?.silentTicks ?? Infinity) <= raft.options.heartbeatTicks;
   const hasResponded = isActive && progress?.flow.kind === "replicate";
-  const caughtUp = hasResponded && lagEntries <= raft.options.promoteLagEntriesMax;
+  const caughtUp = hasResponded && !lags(raft, leader, id);
   return caughtUp ? null : { kind: "notCaughtUp", lagEntries };
 }
 

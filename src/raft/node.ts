@@ -6,7 +6,7 @@ import { clusterTimeAt } from "./cluster-time.ts";
 import { entriesBetween, lastClusterTimeMs, snapshotMetaAt, termAt } from "./log.ts";
 import { promotionError } from "./membership.ts";
 import type { RaftOptions } from "./options.ts";
-import type { Flow, Progress } from "./progress.ts";
+import { type Flow, lagTicksOf, type Progress } from "./progress.ts";
 import { createRaft, membershipOf, type PersistedState, type Raft } from "./raft.ts";
 import { step } from "./step.ts";
 import { voteWithheld } from "./tick.ts";
@@ -62,6 +62,8 @@ export type MemberProgress = Readonly<
 > & {
   readonly id: NodeId;
   readonly flow: Flow["kind"];
+  /** See `lagTicksOf`. */
+  readonly lagTicks: number;
 };
 
 /** A read-only view of a Raft node, as of its last step. */
@@ -189,16 +191,17 @@ function statusOf(raft: Raft): RaftStatus {
 
 function progressOf({ role }: Raft): readonly MemberProgress[] {
   if (role.kind !== "leader") return [];
-  return [...role.progress].map(
-    ([id, { matchIndex, nextIndex, recentActive, silentTicks, roundTripMs, flow }]) =>
-      Object.freeze({
-        id,
-        matchIndex,
-        nextIndex,
-        recentActive,
-        silentTicks,
-        roundTripMs,
-        flow: flow.kind,
-      }),
-  );
+  return [...role.progress].map(([id, progress]) => {
+    const { matchIndex, nextIndex, recentActive, silentTicks, roundTripMs, flow } = progress;
+    return Object.freeze({
+      id,
+      matchIndex,
+      nextIndex,
+      recentActive,
+      silentTicks,
+      roundTripMs,
+      flow: flow.kind,
+      lagTicks: lagTicksOf(progress),
+    });
+  });
 }

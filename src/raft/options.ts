@@ -46,8 +46,6 @@ export type RaftOptions = RaftTiming & {
    * never was one. It is honored even if `leasePromiseMs` is now 0.
    */
   readonly earlierPromiseMs: number;
-  /** A learner that lags by this many entries or fewer may be promoted. */
-  readonly promoteLagEntriesMax: number;
   /**
    * Shortens the first election timeout, so that a cluster starts sooner. PreVote protects a live
    * leader from it. Default: 0.
@@ -69,7 +67,6 @@ const countOptions = [
   "uncommittedBytesMax",
   "applyBytesMax",
   "applyLagEntriesMax",
-  "promoteLagEntriesMax",
 ] as const satisfies readonly (keyof RaftOptions)[];
 
 /** Returns `timing` if it is valid, or else the first invalid setting. */

@@ -33,6 +33,11 @@ export type Progress = {
   recentActive: boolean;
   /** Ticks since the last response. Null before the first, and from a broken stream to the next. */
   silentTicks: number | null;
+  /**
+   * The catch-up round in progress (§4.2.1). It ends when the member has `index`, which was the
+   * commit index when the round began.
+   */
+  catchUp: { readonly index: LogIndex; ticks: number; readonly previousTicks: number };
   /** The highest heartbeat round that the member has acknowledged. */
   roundAcked: number;
   /** The heartbeat whose response will give the next `roundTripMs`. */
@@ -69,6 +74,7 @@ export function newProgress(lastIndex: LogIndex): Progress {
     commitSent: toLogIndex(0),
     recentActive: true,
     silentTicks: null,
+    catchUp: { index: toLogIndex(0), ticks: 0, previousTicks: 0 },
     roundAcked: 0,
     timedRound: null,
     roundTripMs: null,
@@ -76,6 +82,31 @@ export function newProgress(lastIndex: LogIndex): Progress {
     mayRetransmit: true,
     flow: idle,
   };
+}
+
+/** Counts a tick toward the catch-up round, or begins the next one. */
+export function noteTick(progress: Progress, commitIndex: LogIndex): void {
+  const { catchUp } = progress;
+  if (progress.silentTicks !== null) progress.silentTicks++;
+  if (progress.matchIndex < catchUp.index) catchUp.ticks++;
+  else progress.catchUp = { index: commitIndex, ticks: 0, previousTicks: catchUp.ticks };
+}
+
+/**
+ * How long the member takes to store an entry after a quorum has. A quorum that depended on the
+ * member would commit that much later. The previous round counts too, because a member that stays
+ * behind under load begins each round at zero.
+ */
+export function lagTicksOf({ catchUp }: Progress): number {
+  return Math.max(catchUp.ticks, catchUp.previousTicks);
+}
+
+/** Whether the member is too far behind for a quorum to rely on it. */
+export function isLagging(
+  { lagTicks }: { readonly lagTicks: number },
+  { electionTicks }: { readonly electionTicks: number },
+): boolean {
+  return lagTicks > electionTicks;
 }
 
 /** Falls back to one message at a time, starting after `matchIndex`. */

@@ -28,6 +28,13 @@ const pendingReadsMax = 10_000;
 const ownReadsMax = 1000;
 
 /**
+ * Added to the ID of a read that no client waits for. Such a read is confirmed by the next periodic
+ * heartbeat, because a round of its own would delay the reads that arrive meanwhile. The mark is
+ * part of the ID, so that a leader of any release accepts it. Other IDs start below 2^40.
+ */
+export const backgroundReadMark = 2 ** 48;
+
+/**
  * Starts a local read, which yields at most one `readReady` or `readDropped`. A lost request ends
  * only when a later one succeeds, so the caller must retry. `readId` must be unique.
  */
@@ -93,8 +100,9 @@ export function advanceReads(raft: Raft, leader: LeaderState): void {
   }
   if (leader.reads.length === 0) return;
   completeConfirmed(raft, leader);
-  const waitsForNext = leader.reads.some((read) => read.round > leader.round);
-  const isInFlight = leader.reads.some((read) => read.round <= leader.round);
+  const awaited = leader.reads.filter((read) => read.readId < backgroundReadMark);
+  const waitsForNext = awaited.some((read) => read.round > leader.round);
+  const isInFlight = awaited.some((read) => read.round <= leader.round);
   if (!waitsForNext || isInFlight) return;
   beginRound(raft, leader);
   // A sole voter is its own quorum.

@@ -2,6 +2,7 @@
 
 import { campaignDelay } from "./divergence.ts";
 import { campaign } from "./election.ts";
+import { noteTick } from "./progress.ts";
 import { isQuarantined, tickQuarantine } from "./quarantine.ts";
 import { hasQuorum } from "./quorum.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
@@ -31,8 +32,7 @@ function onElectionTimeout(raft: Raft): void {
 
 function tickLeader(raft: Raft, leader: LeaderState): void {
   const { electionTicks, heartbeatTicks } = raft.options;
-  for (const progress of leader.progress.values())
-    if (progress.silentTicks !== null) progress.silentTicks++;
+  for (const progress of leader.progress.values()) noteTick(progress, raft.commitIndex);
   // If heartbeats continued while the disk hangs, there would be neither progress nor an election.
   if (isDiskStalled(raft)) {
     becomeFollower(raft, raft.currentTerm, null);

@@ -463,8 +463,8 @@ export type MembershipChangeError =
   | { readonly kind: "notLearner" }
   | { readonly kind: "notCaughtUp"; readonly lagEntries: number }
   /**
-   * The leader cannot reach a majority of the resulting `voters`, so the change would stop the
-   * cluster.
+   * No majority of the resulting `voters` responds and keeps up, so the change would stop the
+   * cluster. `unreachable` includes those that lag.
    */
   | {
       readonly kind: "noLiveMajority";

@@ -1,4 +1,6 @@
-import type { LogIndex, NodeId } from "../raft/types.ts";
+import { assert } from "../base/assert.ts";
+import { backgroundReadMark, type RaftOptions } from "../raft/index.ts";
+import type { LogIndex, NodeId, Term } from "../raft/types.ts";
 
 /** After `ready`, a read of the applied state is linearizable. */
 export type ReadIndexResult =
@@ -9,7 +11,25 @@ export type ReadIndexResult =
 
 export type PendingRead = {
   readonly deadlineMs: number;
+  /** No client waits for this read, so its request must not delay the next one. */
+  readonly isBackground?: boolean;
   readonly settle: (result: ReadIndexResult) => void;
+};
+
+type Request = {
+  readonly readId: number;
+  readonly isBackground: boolean;
+  ticks: number;
+  /** The time of its first tick. */
+  sinceMs?: number;
+  isDropped: boolean;
+};
+
+/** See `DriverOptions`. */
+type Options = {
+  readonly firstReadId: number;
+  readonly readTicksMax: number;
+  readonly raft: Pick<RaftOptions, "tickMs" | "electionTicks">;
 };
 
 /**
@@ -23,6 +43,10 @@ export type PendingRead = {
  * A response is valid for exactly the reads that arrived before its request was sent. Each request,
  * also a retry, has a higher ID than all before it, so those are the reads with `firstReadId <=
  * readId`. If a retry reused an ID, the first response would release reads that came after it.
+ *
+ * A request that only background reads wait for is retried once in an election timeout, and when a
+ * new term has a leader. A follower starts a PreVote whenever it cannot send a message to its leader,
+ * so quicker retries would add elections on a network that already drops messages.
  */
 export class ReadIndexQueue {
   /** Waiting for their first request. */
@@ -30,16 +54,23 @@ export class ReadIndexQueue {
   /** Waiting for a response, by the first request that was sent after they arrived, in ID order. */
   #requested: { readonly firstReadId: number; reads: PendingRead[] }[] = [];
   /** The newest request, until it succeeds or its retry is due. */
-  #awaited: { readonly readId: number; ticks: number; isDropped: boolean } | undefined;
+  #awaited: Request | undefined;
   /** Waiting for apply, in index order. */
   #indexed: { readonly index: LogIndex; reads: PendingRead[] }[] = [];
   #nextReadId: number;
   #isLeaderKnown = false;
+  /** The latest term whose leader was known. */
+  #ledTerm: Term | undefined;
   readonly #ticksMax: number;
+  readonly #electionMs: number;
 
-  /** See `DriverOptions`. */
-  constructor(options: { readonly firstReadId: number; readonly readTicksMax: number }) {
+  constructor(options: Options) {
+    assert(
+      options.firstReadId < backgroundReadMark / 2,
+      "read IDs could reach the background mark",
+    );
     this.#ticksMax = options.readTicksMax;
+    this.#electionMs = options.raft.electionTicks * options.raft.tickMs;
     this.#nextReadId = options.firstReadId;
   }
 
@@ -57,18 +88,22 @@ export class ReadIndexQueue {
   nextRequest(): number | undefined {
     const isDue =
       this.#next.length > 0
-        ? this.#awaited === undefined || this.#awaited.isDropped
+        ? this.#awaited === undefined || this.#awaited.isDropped || this.#awaited.isBackground
         : this.#awaited === undefined && this.#requested.length > 0;
     if (!isDue) return undefined;
 
     const readId = this.#nextReadId++;
-    this.#awaited = { readId, ticks: 0, isDropped: false };
     this.#requested.push({ firstReadId: readId, reads: this.#next });
+    const isBackground = this.#requested.every(({ reads }) =>
+      reads.every((read) => read.isBackground),
+    );
+    this.#awaited = { readId, isBackground, ticks: 0, isDropped: false };
     this.#next = [];
-    return readId;
+    return isBackground ? readId + backgroundReadMark : readId;
   }
 
-  ready(readId: number, index: LogIndex, appliedIndex: LogIndex): void {
+  ready(markedId: number, index: LogIndex, appliedIndex: LogIndex): void {
+    const readId = markedId % backgroundReadMark;
     if (this.#awaited?.readId === readId) this.#awaited = undefined;
     while (this.#requested[0] !== undefined && this.#requested[0].firstReadId <= readId) {
       const { reads } = this.#requested[0];
@@ -82,13 +117,17 @@ export class ReadIndexQueue {
    * The request will get no response. The retry is delayed, because two nodes that each take the
    * other for the leader would otherwise forward it back and forth in a busy loop.
    */
-  dropped(readId: number): void {
-    if (this.#awaited?.readId === readId) this.#awaited.isDropped = true;
+  dropped(markedId: number): void {
+    if (this.#awaited?.readId === markedId % backgroundReadMark) this.#awaited.isDropped = true;
   }
 
-  roleChanged({ leaderId }: { readonly leaderId: NodeId | null }): void {
+  roleChanged({ leaderId, term }: { readonly leaderId: NodeId | null; readonly term: Term }): void {
     this.#isLeaderKnown = leaderId !== null;
-    if (this.#isLeaderKnown && this.#awaited?.isDropped) this.#awaited = undefined;
+    if (leaderId === null) return;
+    const isNewLeader = term !== this.#ledTerm;
+    this.#ledTerm = term;
+    if (this.#awaited?.isDropped && (isNewLeader || !this.#awaited.isBackground))
+      this.#awaited = undefined;
   }
 
   applied(appliedIndex: LogIndex): void {
@@ -103,9 +142,7 @@ export class ReadIndexQueue {
    * passed.
    */
   expire(nowMs: number): void {
-    const awaited = this.#awaited;
-    if (awaited !== undefined && (awaited.isDropped || ++awaited.ticks >= this.#ticksMax))
-      this.#awaited = undefined;
+    if (this.#awaited !== undefined && this.#tick(this.#awaited, nowMs)) this.#awaited = undefined;
 
     this.#next = this.#withoutDue(this.#next, nowMs);
     for (const group of [...this.#requested, ...this.#indexed])
@@ -120,6 +157,13 @@ export class ReadIndexQueue {
     this.#requested = [];
     this.#indexed = [];
     for (const read of all) read.settle({ kind: "shuttingDown" });
+  }
+
+  /** Counts a tick, and returns whether the request's retry is due. */
+  #tick(request: Request, nowMs: number): boolean {
+    request.sinceMs ??= nowMs;
+    if (request.isBackground) return nowMs - request.sinceMs >= this.#electionMs;
+    return request.isDropped || ++request.ticks >= this.#ticksMax;
   }
 
   /** Fails the expired reads and returns the others. */

@@ -1,6 +1,8 @@
 /** Logs the events of the storage, and changes in this node's vote and in the health of its state. */
+
 import { unreachable } from "../base/assert.ts";
 import type { Logger } from "../base/logger.ts";
+import type { TransferEvent } from "../replica/snapshots/snapshot-transfer.ts";
 import { noSnapshotSpace } from "../service/cluster/readiness.ts";
 import type { NodeStatus } from "../service/types.ts";
 import type { StorageEvent } from "../storage/options.ts";
@@ -8,6 +10,15 @@ import type { StorageEvent } from "../storage/options.ts";
 const quarantineAdvice =
   "this node is in quarantine and does not vote until a leader has replicated the lost entries to it. The other nodes " +
   "must elect that leader. If they have no quorum, start an undamaged member, or restore a new cluster from a backup";
+
+export function logTransfer(logger: Logger, event: TransferEvent): void {
+  const { kind: transfer, ...fields } = event;
+  if (event.kind === "sendingInterrupted")
+    logger.warn({ ...fields, transfer }, "snapshot transfer interrupted; retrying");
+  else if ("reason" in event && event.reason !== null)
+    logger.warn({ ...fields, transfer }, "snapshot transfer failed");
+  else logger.info({ ...fields, transfer }, "snapshot transfer");
+}
 
 export function logStorage(logger: Logger, event: StorageEvent): void {
   switch (event.kind) {

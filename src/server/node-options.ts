@@ -30,10 +30,6 @@ export function transferOptions(
     attemptsMax,
     retryDelayMs,
     failureDelayMsMax: 30_000,
-    // Enough for 3.5 GiB at 4 MiB/s, which even a busy disk delivers.
-    transferMsMax: 15 * 60_000,
-    // A leadership transfer needs two round trips within an election timeout.
-    roundTripMsMax: peerTimeoutMs / 2,
     // The receiver keeps a transfer for as long as the sender retries one chunk.
     idleMsMax: attemptsMax * (chunkTimeoutMs + retryDelayMs),
     // Rows are larger in LMDB than in chunks, so a snapshot beyond this size cannot fit.
@@ -72,7 +68,6 @@ export function nodeOptions(settings: NodeSettings, established: Established): N
         // milliseconds.
         applyBytesMax: MIB,
         applyLagEntriesMax: 100_000,
-        promoteLagEntriesMax: 1000,
         leasePromiseMs: established.leasePromiseMs,
         earlierPromiseMs: established.earlierPromiseMs,
       },

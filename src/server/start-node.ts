@@ -44,7 +44,7 @@ import { createBackups, type NodeBackups, s3SettingsOf } from "./backups.ts";
 import { daysLeftGauge } from "./certificates.ts";
 import { clusterSizeOf } from "./cluster-size.ts";
 import { monitorDisk } from "./disk-monitor.ts";
-import { logStorage, mismatchLog, voteLog } from "./event-log.ts";
+import { logStorage, logTransfer, mismatchLog, voteLog } from "./event-log.ts";
 import { createFirstAdmin, readSuppliedToken } from "./first-admin.ts";
 import type { NodeHost, RunningNode } from "./host.ts";
 import { withLocalSecret } from "./local-secret.ts";
@@ -286,8 +286,7 @@ async function openNode(settings: NodeSettings, host: KeyedHost): Promise<OpenNo
       currentTerm: () => service.position().term,
       leaderId: () => service.status().leaderId,
       onReceived: (received) => service.snapshotReceived(received),
-      onEvent: ({ kind, ...fields }) =>
-        logger.info({ ...fields, transfer: kind }, "snapshot transfer"),
+      onEvent: (event) => logTransfer(logger, event),
     },
   );
   const schemas = new SchemaProcess((why) =>
@@ -441,6 +440,7 @@ async function openTransport(
     onUnreachable: (peer) => service.unreachable(peer),
     onStalled: (peer) => service.stalled(peer),
     onSnapshotChunk: (from, header, chunk) => snapshots.receiveChunk(from, header, chunk),
+    onSnapshotProgress: (header) => snapshots.noteArriving(header),
     onEvent: transportLog(logger),
     ownUrl: () => (service.ownAddress() ?? settings.discovery?.self)?.peerUrl ?? null,
     isRemoved: (caller) => service.isRemoved(caller),

@@ -42,6 +42,7 @@ import {
   type NamedAddress,
   requiredProtections,
 } from "./cluster/instances.ts";
+import { ReadProbe } from "./cluster/read-probe.ts";
 import { SelfPublication } from "./cluster/self-publication.ts";
 import { stalenessMs, statusOf } from "./cluster/status.ts";
 import { contained } from "./contained.ts";
@@ -162,6 +163,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #writer: Writer;
   readonly #watches: AuthorizedWatches;
   readonly #freshness: Freshness;
+  readonly #readProbe: ReadProbe;
   readonly #writes: PendingWrites;
   readonly #publication: SelfPublication | undefined;
   readonly #autopilot: Autopilot | undefined;
@@ -229,6 +231,7 @@ export class KeyholdNode implements KeyholdService {
     });
     this.#watches = new AuthorizedWatches(this.#authorizer);
     this.#freshness = new Freshness({ driver, clock, timing: options.driver.raft });
+    this.#readProbe = new ReadProbe(driver);
     this.#hub = new WatchHub({
       ...options,
       changeLog: changeLogOf(driver.tables),
@@ -240,6 +243,7 @@ export class KeyholdNode implements KeyholdService {
       this.#autopilot = new Autopilot(autopilot, driver, {
         monotonicMs: () => this.#nowMs(),
         isStopping: () => this.#isStopping,
+        nextTick: () => this.#nextTick(),
       });
     const version = (options.driver.software ?? softwareVersion).supported;
     if (instanceId !== null)
@@ -581,6 +585,7 @@ export class KeyholdNode implements KeyholdService {
       stateMismatch,
       skippedEntries: this.skippedEntries,
       isRaisingVersion: this.#store.isRaisingVersion,
+      isBehind: this.#readProbe.isBehind,
       requires: this.#requires,
       protections: this.#options.protections ?? [],
       replacedBy: this.#replacedBy,
@@ -611,8 +616,12 @@ export class KeyholdNode implements KeyholdService {
       network,
       service: this,
       stateCheck: this.#store.stateCheck,
-      nextTick: () => new Promise<void>((resume) => this.#tickWaits.push(resume)),
+      nextTick: () => this.#nextTick(),
     };
+  }
+
+  #nextTick(): Promise<void> {
+    return new Promise((resume) => this.#tickWaits.push(resume));
   }
 
   #endTickWaits(): void {
@@ -640,6 +649,7 @@ export class KeyholdNode implements KeyholdService {
     this.#endWaitsIfReplaced();
     this.#driver.tick(ticks);
     this.#endTickWaits();
+    this.#readProbe.tick(ticks);
     this.#reader.expire(this.#nowMs());
     this.#lockWaits.renewDue(this.#nowMs(), (leaseIds, deadlineMs) =>
       this.#store.proposeAsNode({ kind: "leaseRenew", leaseIds }, deadlineMs),

@@ -51,6 +51,7 @@ export type OverloadLimit =
   | "batchTimeoutMs"
   | "batchAnswerBytes"
   | "callsInFlight"
+  | "clientLists"
   | "followsMs"
   | "heavyRequestsMax"
   | "refusalsAtOnceMax"

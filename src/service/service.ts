@@ -1,13 +1,15 @@
 // The only entry point for `api/`: the `KeyholdService` interface, its types, and the rules that
 // are built on it.
 
-export type { Origin } from "../machine/audit.ts";
+export { describeActor, type Origin } from "../machine/audit.ts";
 export {
   type AccessError,
   anyone,
   type Caller,
   type Grant,
   type Permission,
+  type Permissions,
+  type Scope,
   thisNode,
 } from "../machine/caller.ts";
 export type { Change, ChangeBatch, WatchTarget } from "../machine/change.ts";
@@ -20,6 +22,7 @@ export type {
   ConfigWritten,
   Guard,
   HolderCommand,
+  JobControl,
   LockAcquired,
   Precondition,
   ProposedChange,
@@ -32,12 +35,26 @@ export type {
 export { arrivalAt, hasReached, roundOf } from "../machine/config/barriers.ts";
 export type { PastVersion } from "../machine/config/history.ts";
 export { hasUnreachableStep } from "../machine/config/rollouts.ts";
-export { checkPermissions, mayKnow, mayUseSome } from "../machine/identity/authorize.ts";
-export { type JobSchedule, type JobView, jobHealths, type RunView } from "../machine/jobs/types.ts";
+export {
+  checkPermissions,
+  covers,
+  denied,
+  intersection,
+  mayKnow,
+  mayUseSome,
+  readable,
+} from "../machine/identity/authorize.ts";
+export { jobErrorOf } from "../machine/jobs/jobs.ts";
+export {
+  type JobPause,
+  type JobSchedule,
+  type JobView,
+  jobHealths,
+  type RunView,
+} from "../machine/jobs/types.ts";
 export {
   commentBytesMax,
   conditionsMax,
-  jobErrorBytesMax,
   labelBytesMax,
   leaseTtlMsMax,
   nameBytesMax,
@@ -73,6 +90,7 @@ export {
 export { compareKeys } from "../machine/state/tables.ts";
 export {
   commentTextError,
+  detached,
   isOverrideReason,
   isSpecialProperty,
   labelTextError,
@@ -97,10 +115,10 @@ export type { LeadershipTransferResult } from "../replica/leadership-transfers.t
 export type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
 export { notReadyReasons, type ReadinessCheck, readinessOf } from "./cluster/readiness.ts";
 export {
-  type ChangeRecord,
+  type ChangeRequestDetail,
   listRecords,
   type RecordSummary,
-  readChangeRecord,
+  readChangeRequestDetail,
 } from "./config/change-records.ts";
 export {
   isChangeRequestOutdated,

@@ -1,6 +1,11 @@
 import { assert } from "../base/assert.ts";
 import { err, ok, type Result } from "../base/result.ts";
-import { batchedBytesMax, encodeBatch, encodeCommand } from "../codec/command-codec.ts";
+import {
+  batchedBytesMax,
+  type CommandToEncode,
+  encodeBatch,
+  encodeCommand,
+} from "../codec/command-codec.ts";
 import { type Applied, type AppliedEntry, applyEntries } from "../machine/apply.ts";
 import type { Origin } from "../machine/audit.ts";
 import { type Caller, loggedCaller, thisNode } from "../machine/caller.ts";
@@ -85,6 +90,7 @@ type UnencodedCommand = {
   readonly origin?: Origin | undefined;
   /** The client's request ID, if it sent one. */
   readonly request: CommandName | null;
+  readonly firstSentBy?: CommandToEncode["firstSentBy"];
   /** The result of schema validation, if the command needed it. */
   readonly checked?: Checked | undefined;
   /** Only from `followsSinceVersion` on. */
@@ -185,13 +191,13 @@ export class Store {
    * `MalformedCommand` for one that could not be decoded, because every node would skip it.
    */
   encode(unencoded: UnencodedCommand): Result<Uint8Array, CommandResult> {
-    const { body, request, checked, follows } = unencoded;
+    const { body, request, checked, follows, firstSentBy } = unencoded;
     const caller = loggedCaller(unencoded.caller);
     const { driver } = this;
     // Once every member runs this release, they can all read everything.
     const isUpgrading = readMeta(driver.tables).clusterVersion < this.#versions.newest;
     const { origin } = isUpgrading ? this.#versions.originOf(unencoded, driver.tables) : unencoded;
-    const command = encodeCommand({ caller, request, checked, follows, origin, body });
+    const command = encodeCommand({ caller, request, checked, follows, origin, body, firstSentBy });
     const error = isUpgrading ? this.#versions.refusal({ caller, body }, driver) : undefined;
     return error === undefined ? ok(command) : err(error);
   }

@@ -238,6 +238,8 @@ export type NodeStatus = {
    * replaced the state.
    */
   readonly diverged: boolean;
+  /** This follower cannot serve a linearizable read in time. See `ReadProbe`. */
+  readonly isBehind: boolean;
   /** The later store that has replaced this node's. See `KeyholdNode.setReplacedBy`. */
   readonly replacedBy: string | null;
   readonly foreignPeers: readonly ForeignPeer[];
@@ -263,6 +265,8 @@ export type MemberStatus = {
   readonly matchIndex: LogIndex | null;
   /** The number of entries that the member has not acknowledged. Null except on the leader. */
   readonly lagEntries: number | null;
+  /** Whether the member stores entries too late for a quorum to rely on it. Null except on the leader. */
+  readonly isLagging: boolean | null;
   /** The newest cluster version that the member supports, or null until it has published one. */
   readonly version: number | null;
 };

@@ -98,7 +98,8 @@ export const options = {
     bound: "1 to 64 characters of a-z 0-9 . _ -, starting with a letter or digit",
     default: "n1",
     description:
-      "The name of this node. With `KEYHOLD_PEERS` it defaults to the host name, and can be used again after a removal.",
+      "The name of this node. With `KEYHOLD_PEERS` it defaults to the host name, and a node that joins gets a new member ID " +
+      "under it, so a name can return after a removal. Otherwise the name is the member ID, which is never reused.",
   },
   dataDir: {
     kind: "text",
@@ -933,4 +934,5 @@ export const commandVariables = {
   KEYHOLD_STORE: "Set by `lock run`: the store ID, for the `Keyhold-Store` header",
   KEYHOLD_TICK: "Set by `job run` and `job once`: the tick, in Unix milliseconds",
   KEYHOLD_ATTEMPT: "Set by `job run` and `job once`: the number of the attempt, from 1",
+  KEYHOLD_TRIGGERED: "Set by `job run` and `job once`, to 1, if `job trigger` requested the run",
 } as const;

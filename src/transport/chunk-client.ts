@@ -15,6 +15,8 @@ import {
   type ChunkResponse,
   chunkHeaders,
   parseChunkResponse,
+  progressBytesMax,
+  progressHeaders,
   responseBytesMax,
   snapshotPath,
 } from "./snapshot-chunks.ts";
@@ -24,7 +26,7 @@ export type ChunkCall = {
   readonly peerUrl: string;
   readonly header: ChunkHeader;
   readonly chunk: Uint8Array;
-  /** From connecting until the last byte of the response. */
+  /** From connecting, or from the last report of progress, until the last byte of the response. */
   readonly timeoutMs: number;
 };
 
@@ -70,6 +72,7 @@ export class ChunkClient {
         onFailed: fail,
         onRequest: (request, nonce) => {
           inFlight = request;
+          request.on("information", () => limit.restart());
           request.on("error", (error) => fail(error.message));
           // The promise has settled by now, unless the connection closed during the response.
           request.on("close", () => fail("connection closed"));
@@ -109,7 +112,11 @@ export class ChunkClient {
   ): PeerRequest {
     const access = accessTo(peerUrl, this.#identity.access);
     const agent = this.#agents.to(peerUrl, to);
-    const headers = { ...requestHeaders(this.#identity, to), ...chunkHeaders(header, chunk) };
+    const headers = {
+      ...requestHeaders(this.#identity, to),
+      ...chunkHeaders(header, chunk),
+      ...progressHeaders,
+    };
     const kept = this.#challenges.get(peerUrl);
     this.#challenges.delete(peerUrl);
     const challenge =
@@ -123,7 +130,8 @@ export class ChunkClient {
         path: snapshotPath,
         headers,
         challenge,
-        responseBytesMax,
+        responseBytesMax: responseBytesMax + progressBytesMax,
+        allowsInterim: true,
       },
       events,
     );

@@ -16,6 +16,7 @@ import {
   type ChunkResponse,
   formatChunkResponse,
   parseChunkHeaders,
+  progressIntervalMs,
 } from "./snapshot-chunks.ts";
 
 /** Rejects if the chunk could not be stored. The sender may then retry it. */
@@ -36,6 +37,7 @@ export type ChunkRouteOptions = {
   /** A sender that is silent for this long within a chunk is disconnected. */
   readonly silenceMsMax: number;
   readonly onChunk: OnSnapshotChunk;
+  readonly onProgress?: ((header: ChunkHeader) => void) | undefined;
   /** Sends `body` as a JSON response. */
   readonly respond: (call: ChunkRequest, body: string) => void;
   readonly reject: (call: ChunkRequest, rejection: Rejection) => void;
@@ -87,22 +89,25 @@ export class ChunkRoute {
 
   async #serve(
     call: Parameters<ChunkRoute["take"]>[0],
-    { bytes, ...header }: AnnouncedChunk,
+    { bytes, wantsProgress, ...header }: AnnouncedChunk,
   ): Promise<void> {
     const { request, response, sender } = call;
-    const chunk = await readChunk(request, { bytes, silenceMsMax: this.#options.silenceMsMax });
+    const { silenceMsMax, onProgress } = this.#options;
+    // The sender may disconnect at any time, and will then retry.
+    response.on("error", () => undefined);
+    const chunk = await readChunk(request, { bytes, silenceMsMax }, () => {
+      if (wantsProgress) response.writeProcessing();
+      onProgress?.(header);
+    });
     if (chunk === undefined || this.#closed) {
       request.destroy();
       return;
     }
     const result = await this.#options.onChunk(sender, header, chunk);
-    // The sender may have disconnected, and will then retry.
-    response.on("error", () => undefined);
     this.#options.respond(call, formatChunkResponse(result));
   }
 
   #failed(call: Parameters<ChunkRoute["take"]>[0], error: unknown): void {
-    call.response.on("error", () => undefined);
     const detail = `failed to store the snapshot chunk: ${messageOf(error)}`;
     this.#options.reject(call, { status: 500, code: "chunk_failed", detail });
   }
@@ -112,10 +117,12 @@ export class ChunkRoute {
 function readChunk(
   request: IncomingMessage,
   { bytes, silenceMsMax }: { readonly bytes: number; readonly silenceMsMax: number },
+  onProgress: () => void,
 ): Promise<Uint8Array | undefined> {
   return new Promise((resolve) => {
     const parts: Buffer[] = [];
     let received = 0;
+    let reportedAtMs = performance.now();
     const limit = new TimeLimit(silenceMsMax, () => end(undefined));
     const end = (chunk: Uint8Array | undefined) => {
       limit.cancel();
@@ -126,6 +133,9 @@ function readChunk(
       limit.restart();
       parts.push(part);
       received += part.byteLength;
+      if (performance.now() - reportedAtMs < progressIntervalMs) return;
+      reportedAtMs = performance.now();
+      onProgress();
     });
     request.on("end", () => end(received === bytes ? Buffer.concat(parts, received) : undefined));
     request.on("error", () => end(undefined));

@@ -37,6 +37,8 @@ export type PeerRequestOptions = {
   readonly challenge?: string | undefined;
   /** A longer response body closes the connection. */
   readonly responseBytesMax: number;
+  /** Whether interim (1xx) responses may precede the response. They count toward its size. */
+  readonly allowsInterim?: boolean;
   /** Called after each round trip that precedes the request: TCP, and TLS or the challenge. */
   readonly onRoundTrip?: () => void;
 };
@@ -119,7 +121,7 @@ function sendRequest(
   const { access, agent, peerUrl, method, path, headers, onRoundTrip } = options;
   const signed = signRequest(access, { method, path, headers }, challenge);
   const request = httpRequest(new URL(path, peerUrl), { method, agent, headers: signed.headers });
-  const guard = guardResponse(request, responseHeadBytesMax + options.responseBytesMax);
+  const guard = guardResponse(request, responseHeadBytesMax + options.responseBytesMax, options);
   if (onRoundTrip) afterEachHandshake(request, onRoundTrip);
   request.setNoDelay(true);
   request.on("error", noteAbandonedAddresses);

@@ -20,7 +20,7 @@ import {
   signResponse,
 } from "./authentication.ts";
 import { checkNotBrowser } from "./browser-guard.ts";
-import { ChunkRoute, type OnSnapshotChunk } from "./chunk-route.ts";
+import { ChunkRoute, type ChunkRouteOptions, type OnSnapshotChunk } from "./chunk-route.ts";
 import {
   type ClusterInfo,
   clusterInfoPath,
@@ -83,6 +83,7 @@ export type PeerServerOptions = {
   /** A liveness signal has arrived. */
   readonly onStalled?: (peer: NodeId) => void;
   readonly onSnapshotChunk: OnSnapshotChunk;
+  readonly onSnapshotProgress?: ChunkRouteOptions["onProgress"];
   readonly isRemoved: (caller: NodeId) => boolean;
   /** Called for each stream, liveness connection and chunk. */
   readonly checkPeer: CheckPeer;
@@ -167,6 +168,7 @@ export class PeerServer {
     this.#chunks = new ChunkRoute({
       silenceMsMax: Math.max(chunkSilenceMsMin, options.peerTimeoutMs),
       onChunk: options.onSnapshotChunk,
+      onProgress: options.onSnapshotProgress,
       respond: (call, body) => this.#respond(call, { status: 200, type: "application/json", body }),
       reject: (call, rejection) => this.#reject(call, rejection),
     });

@@ -1,6 +1,10 @@
 /**
  * The wire format of a snapshot chunk: one POST with the chunk as its body and its position in
  * headers. The response is JSON.
+ *
+ * A sender cannot see how far a chunk has travelled, because socket buffers take it at once. So while
+ * its bytes keep arriving, the receiver sends an interim response (102 Processing) about once a
+ * second. It does so only on request, because releases up to 1.2.0 reject interim responses.
  */
 
 import type { IncomingHttpHeaders } from "node:http";
@@ -17,6 +21,10 @@ export const snapshotPath = "/raft/v1/snapshot";
 export const chunkBytesMax = 16 * 1024 * 1024;
 
 export const responseBytesMax = 4096;
+/** Well below the shortest timeout of a chunk, which is five seconds. */
+export const progressIntervalMs = 1000;
+/** Limits the interim responses to one chunk. They take about 27 bytes each, so this lasts an hour. */
+export const progressBytesMax = 96 * 1024;
 const reasonLengthMax = 500;
 
 /**
@@ -30,7 +38,10 @@ export type ChunkHeader = {
 };
 
 /** A chunk whose body has not been read yet. */
-export type AnnouncedChunk = ChunkHeader & { readonly bytes: number };
+export type AnnouncedChunk = ChunkHeader & {
+  readonly bytes: number;
+  readonly wantsProgress: boolean;
+};
 
 /** The receiver requests the next chunk, or rejects the transfer. */
 export type ChunkResponse =
@@ -41,8 +52,12 @@ const header = {
   transfer: "keyhold-transfer",
   term: "keyhold-transfer-term",
   sequence: "keyhold-transfer-sequence",
+  progress: "keyhold-transfer-progress",
   length: "content-length",
 } as const;
+
+/** Asks for interim responses. A receiver that does not know the header ignores it. */
+export const progressHeaders = { [header.progress]: "1" };
 
 export function chunkHeaders(
   { transferId, term, sequence }: ChunkHeader,
@@ -87,7 +102,13 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
       detail: `the chunk has ${bytes} bytes; the limit is ${chunkBytesMax}`,
     });
   }
-  return ok({ transferId, term: toTerm(term), sequence, bytes });
+  return ok({
+    transferId,
+    term: toTerm(term),
+    sequence,
+    bytes,
+    wantsProgress: headers[header.progress] === "1",
+  });
 }
 
 export function formatChunkResponse(response: ChunkResponse): string {

@@ -62,6 +62,8 @@ export type HttpTransportOptions = {
   readonly onMessage: OnMessage;
   /** Called for each complete snapshot chunk. By default all chunks are rejected. */
   readonly onSnapshotChunk?: OnSnapshotChunk;
+  /** Called about once a second while the bytes of a chunk keep arriving. */
+  readonly onSnapshotProgress?: (header: ChunkHeader) => void;
   /**
    * A message to `peer` was dropped, or a stream to or from it broke. Calls are batched, and never
    * made from within `send`.
@@ -255,6 +257,7 @@ export class HttpTransport implements AsyncDisposable {
         options.onStalled?.(peer);
       },
       onSnapshotChunk: options.onSnapshotChunk ?? rejectChunk,
+      onSnapshotProgress: options.onSnapshotProgress,
       isRemoved: options.isRemoved ?? (() => false),
       checkPeer: (incarnation, other) => transport.#checkPeer(incarnation, other),
       onClusterInfo: options.onClusterInfo ?? (() => undefined),
@@ -292,8 +295,8 @@ export class HttpTransport implements AsyncDisposable {
   }
 
   /**
-   * Sends one snapshot chunk. Rejects if the peer has not responded within `timeoutMs`, although
-   * the chunk may have arrived.
+   * Sends one snapshot chunk. Rejects if the peer has neither responded nor reported progress for
+   * `timeoutMs`, although the chunk may have arrived.
    */
   async sendChunk(
     to: NodeId,

@@ -4,12 +4,14 @@
 
 import { Command, InvalidArgumentError, Option } from "commander";
 import { releases } from "../upgrade/releases.ts";
+import { runBalancer } from "./balancer.ts";
 import { cleanUpNames, runCleanUps, shapeNames } from "./clean-ups.ts";
 import { runClients } from "./clients/clients.ts";
 import { rowNames } from "./clients/rows.ts";
 import { runCompare } from "./compare/compare.ts";
 import { sides } from "./compare/rows.ts";
 import { runDistance } from "./distance.ts";
+import { runFleetCosts } from "./fleet/costs.ts";
 import { runFanOut } from "./fleet/fan-out.ts";
 import { phaseNames, runFleet } from "./fleet/fleet.ts";
 import { runLearners } from "./learners.ts";
@@ -105,6 +107,19 @@ bench
   .action(runDistance);
 
 bench
+  .command("balancer")
+  .description(
+    "how often HAProxy takes nodes out of service in a surge, on a slow network and through a leader kill, beside a release",
+  )
+  .addOption(
+    new Option("--against <commit>", "the release").choices(releases).default(releases.at(-1)),
+  )
+  .option("--clients <count>", "concurrent requests in the surge", count, 2_000)
+  .option("--seconds <count>", "length of each run", count, 12)
+  .option("--rounds <count>", "runs of each trouble on each build; all are printed", count, 2)
+  .action(runBalancer);
+
+bench
   .command("reads")
   .description("the latency of reads beside small and large writes, on disks that sync slowly")
   .option("--systems <name...>", "keyhold, a release's commit or a built checkout", ["keyhold"])
@@ -157,6 +172,23 @@ bench
   .option("--data-dir <dir>", "where the nodes' data and logs go, and stay (default: removed)")
   .option("--json <file>", "write all measurements there")
   .action(runFleet);
+
+bench
+  .command("fleet-costs")
+  .description(
+    "what the applications of `fleet` cost beside a release with its own SDK: bytes, memory, the CPU time of a change, and a list of the clients; three minutes for each pair",
+  )
+  .argument("<release>", "the commit of a release")
+  .option("--applications <count>", "size of the fleet", count, 1_000)
+  .option("--pairs <count>", "runs of each build, on new clusters", count, 2)
+  .option(
+    "--seconds <count>",
+    "of each phase; a multiple of 15 has whole rounds of renewals",
+    count,
+    15,
+  )
+  .option("--json <file>", "write the figures of each run there")
+  .action(runFleetCosts);
 
 bench
   .command("fan-out")

@@ -50,7 +50,7 @@ describe.each([
     ["an external reference", '{"$ref":"http://127.0.0.1/x.json"}'],
     ["another kind of value", "[]"],
   ])("rejects as a schema: %s", async (_name, schema) => {
-    expect((await checks.check(schema, [])).ok).toBe(false);
+    expect((await checks.check(schema, [])).error?.kind).toBe("unusable");
   });
 
   test("accepts a schema with a property that is only required, and open-ended arrays", async () => {
@@ -107,7 +107,9 @@ test("a self-referencing schema rejects the write and crashes nothing", async ()
     $defs: { a: { $ref: "#/$defs/b" }, b: { $ref: "#/$defs/a" } },
     $ref: "#/$defs/a",
   };
-  expect((await checker.check(JSON.stringify(endless), [bytes("1")])).ok).toBe(false);
+  expect((await checker.check(JSON.stringify(endless), [bytes("1")])).error?.why).toContain(
+    "leads back to itself",
+  );
   expect(await checker.check('{"type":"number"}', [bytes("1")])).toEqual({
     ok: true,
     value: [null],

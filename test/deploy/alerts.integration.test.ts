@@ -46,6 +46,7 @@ const healthy = {
   keyhold_peers_connected: constant(2),
   keyhold_raft_leader_changes_total: "1+1x4 6+0x55",
   'keyhold_member_lag_entries{member="n3"}': constant(1_000),
+  'keyhold_member_lagging{member="n3"}': constant(0),
   keyhold_proposals_total: rising(100),
   'keyhold_proposal_failures_total{reason="no_leader"}': rising(2),
   'keyhold_proposal_failures_total{reason="overloaded"}': rising(2),
@@ -65,6 +66,7 @@ const healthy = {
   keyhold_certificate_days_left: constant(14),
   'keyhold_jobs{health="ok"}': constant(5),
   'keyhold_jobs{health="failing"}': "0+0x20 1 1 1 0+0x36",
+  keyhold_clients_rejecting: "0+0x20 1 1 1 0+0x36",
   keyhold_backup_interval_seconds: constant(60),
   keyhold_backup_last_success_timestamp_seconds: "-120+60x130",
 };
@@ -140,6 +142,7 @@ const cases: Case[] = [
   onNode("KeyholdPeerDown", { keyhold_peers_connected: constant(1) }),
   onCluster("KeyholdFrequentLeaderChanges", { keyhold_raft_leader_changes_total: rising(1) }),
   onCluster("KeyholdMemberLagging", { 'keyhold_member_lag_entries{member="n3"}': constant(1_001) }),
+  onCluster("KeyholdMemberLagging", { 'keyhold_member_lagging{member="n3"}': constant(1) }),
   onCluster("KeyholdWritesFailing", {
     'keyhold_proposal_failures_total{reason="no_leader"}': rising(4),
   }),
@@ -164,6 +167,12 @@ const cases: Case[] = [
     keyhold_backup_last_success_timestamp_seconds: constant(4e9),
   }),
   onCluster("KeyholdJobUnhealthy", { 'keyhold_jobs{health="failing"}': constant(1) }),
+  {
+    // The client moves to the other node every three minutes.
+    n1: { keyhold_clients_rejecting: "1 1 1 0 0 0 ".repeat(10).trim() },
+    all: { keyhold_clients_rejecting: "0 0 0 1 1 1 ".repeat(10).trim() },
+    fires: { KeyholdValueRejected: [""] },
+  },
 ];
 
 /** The series of one node, with the target labels that a ServiceMonitor adds. */

@@ -73,3 +73,13 @@ test.each([
   expect(await keyhold(["healthcheck"], { env })).toMatchObject({ status: 0 });
   expect((await fetch(`${node.url}/readyz`)).status).toBe(503);
 });
+
+test("the port may come from the environment file of a systemd unit", async () => {
+  const [port] = await freePorts(1);
+  const file = join(temporaryDirectory(), "keyhold.env");
+  writeFileSync(file, `KEYHOLD_API_PORT=${port}\n`);
+  expect(await keyhold(["healthcheck", "--config", file])).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining(`http://127.0.0.1:${port}/readyz is not ready`),
+  });
+});

@@ -117,7 +117,8 @@ export class Release {
       KUBECONFIG: this.cluster.kubeconfig,
       ...programs,
     };
-    const script = shellPrelude + blocks.join("");
+    // `-e` ignores a failure inside a chain of `&&`.
+    const script = shellPrelude + blocks.join("[ $? = 0 ]\n");
     await promisify(execFile)("bash", ["-eu", "-c", script], {
       cwd: directory,
       env,

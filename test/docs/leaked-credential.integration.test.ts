@@ -88,7 +88,8 @@ test.skipIf(!hasJq).each([
 
     await run(steps.get("leak-leases"));
     expect(await owners()).toEqual(["admin"]);
-    expect(await Promise.all(waits)).toMatchObject([{ ok: false }, { ok: false }]);
+    // If a poll was in flight, this error comes as the cause of an unknown outcome.
+    for (const wait of waits) expect((await wait).error?.detail).toContain("Send a valid token");
     const changes = await run(steps.get("leak-changes"));
     for (const key of ["changed", "flag", "removed"]) expect(changes).toContain(key);
     expect(changes).not.toContain("untouched");

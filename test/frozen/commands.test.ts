@@ -169,6 +169,13 @@ const commands: {
     { kind: "jobRetry", name: "n", tick: 7 },
   ],
   jobDelete: [{ kind: "jobDelete", name: "n" }],
+  jobPause: [{ kind: "jobPause", name: "n", reason: "r", by: "b" }],
+  jobResume: [{ kind: "jobResume", name: "n", reason: null }],
+  jobTrigger: [{ kind: "jobTrigger", name: "n", reason: "r", by: null }],
+  jobCancel: [
+    { kind: "jobCancel", name: "n", reason: null, by: null, tick: null },
+    { kind: "jobCancel", name: "n", reason: "r", by: "b", tick: 7 },
+  ],
   memberHello: [
     {
       kind: "memberHello",

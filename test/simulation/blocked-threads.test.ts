@@ -132,6 +132,6 @@ test.each([false, true])(
       },
     );
     await runUntil(() => result !== undefined);
-    expect(result.ok).toBe(false);
+    expect(result.error?.kind).toBe("noLeader");
   },
 );

@@ -61,6 +61,8 @@ export const coreModules: readonly Module[] = [
       "commands/config-commands.ts",
       "commands/history-commands.ts",
       "commands/job-commands.ts",
+      "commands/job-controls.ts",
+      "commands/job-rows.ts",
       "commands/range-delete.ts",
       "commands/rollout-commands.ts",
       "commands/transaction.ts",

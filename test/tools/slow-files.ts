@@ -31,6 +31,7 @@ export const slowFiles: readonly string[] = [
   "test/simulation/exhaustive/explore.test.ts",
   "test/simulation/exhaustive/reads.test.ts",
   "test/simulation/idle-client.test.ts",
+  "test/simulation/lagging-member.test.ts",
   "test/simulation/liveness.test.ts",
   "test/simulation/lock-waits.test.ts",
   "test/simulation/overload.test.ts",

@@ -4,11 +4,14 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { applyEntries } from "../../src/machine/apply.ts";
+import { definitionOf } from "../../src/machine/commands/table.ts";
 import { initialMeta, readMeta } from "../../src/machine/state/meta.ts";
 import { StagedTables } from "../../src/machine/state/staged-tables.ts";
 import { tableNames } from "../../src/machine/state/tables.ts";
 import { MemoryTables, writeAll } from "../contracts/memory-tables.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
+import { withJob } from "../simulation/clients/job-scenario.ts";
+import { randomStreams } from "../simulation/world/random.ts";
 import { layouts } from "../src/machine/bounded-work/stores.ts";
 import { ruledSteps, stepModel, steps } from "../src/machine/histories.ts";
 import { MachineFixture, make } from "../src/machine/machine-fixture.ts";
@@ -42,6 +45,7 @@ const releases = [
   { release: "0.6.0", commit: "a1f7e72d", clusterVersion: 10 },
   { release: "0.7.0", commit: "9a94b97e", clusterVersion: 11 },
   { release: "1.1.0", commit: "74f939e3", clusterVersion: 12 },
+  { release: "1.2.0", commit: "c6d08827", clusterVersion: 13 },
 ];
 
 function expectSameRows(ours, theirs, released) {
@@ -156,6 +160,38 @@ test.each(Object.keys(layouts))(
     expectSameRows(staged, theirs, released);
     expect(skipped).toBeGreaterThan(0);
     expect(readMeta(staged).horizonCount).toBeGreaterThan(0);
+  },
+  600_000,
+);
+
+test.each(releases.filter(({ clusterVersion }) => clusterVersion >= 8))(
+  "at cluster version $clusterVersion, jobs have the outcomes and rows of release $release",
+  async ({ commit, clusterVersion }) => {
+    const released = await releasedMachine(commit);
+    const [ours, theirs] = [MachineFixture.at(clusterVersion), MachineFixture.at(clusterVersion)];
+    const random = randomStreams(1).workload;
+    for (let nowMs = 0; nowMs < 600_000; nowMs += 300) {
+      const scenario = withJob(random, nowMs);
+      ours.advance(300);
+      for (let step = scenario.next(); !step.done; ) {
+        const body = step.value;
+        if (definitionOf(body).sinceVersion > clusterVersion) {
+          step = scenario.next(undefined);
+          continue;
+        }
+        const entry = ours.entry({
+          kind: "command",
+          command: { request: null, caller: null, body },
+        });
+        const applied = applyEntries(ours.tables, [entry]);
+        expect(applied).toEqual(released.applyEntries(theirs.tables, [entry]));
+        step = scenario.next(applied[0].outcome.value);
+      }
+      expect([...ours.tables.range("jobs", {})]).toStrictEqual([
+        ...theirs.tables.range("jobs", {}),
+      ]);
+    }
+    expectSameRows(ours.tables, theirs.tables, released);
   },
   600_000,
 );

@@ -160,7 +160,7 @@ async function jobs({ call, shows, start, has }) {
   const failed = await start("jobs.run", "report", { ...ttl, tick: 2 }, () => {
     throw new Error("out of paper");
   });
-  expect(failed.ok).toBe(false);
+  expect(failed.error?.code).toBe("job_failed");
   await shows("out of paper", "jobs.get", "report");
   await shows("report", "jobs.list");
   await call("jobs.retry", "report");

@@ -17,6 +17,7 @@ const commands: Readonly<Record<string, string>> = {
   "9a94b97e": "dist/bin/keyhold.js",
   c979a487: "dist/bin/keyhold.js",
   "74f939e3": "dist/bin/keyhold.js",
+  c6d08827: "dist/bin/keyhold.js",
 };
 
 export const releases = Object.keys(commands);

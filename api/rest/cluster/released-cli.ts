@@ -20,7 +20,7 @@ import {
 import type { BodyParts } from "../../contract/reply.ts";
 
 /** Up to this version, 0.3.0 can restore the snapshot, which a downgrade relies on. */
-const releasedClusterVersion = 7;
+const clusterVersionOf030 = 7;
 /** What 0.2.0 accepts. */
 const accepted = { clusterVersion: 6, rowFormat: 10 } as const;
 
@@ -58,7 +58,7 @@ function startFor(
   agent: string | undefined,
   clusterVersion: number,
 ): typeof acceptedStart | undefined {
-  if (agent === undefined && clusterVersion > releasedClusterVersion) return acceptedStart;
+  if (agent === undefined && clusterVersion > clusterVersionOf030) return acceptedStart;
   return agent === "keyhold" && clusterVersion > inspectedClusterVersion
     ? inspectedStart
     : undefined;

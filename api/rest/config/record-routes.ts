@@ -1,11 +1,11 @@
 // The routes that read the records of change requests.
 import { err } from "../../../src/base/result.ts";
 import {
-  type ChangeRecord,
+  type ChangeRequestDetail,
   listRecords,
   type RecordedVersion,
   type RecordSummary,
-  readChangeRecord,
+  readChangeRequestDetail,
   toRevision,
 } from "../../../src/service/service.ts";
 import { isoTime } from "../../../src/wire/shapes.ts";
@@ -65,7 +65,7 @@ async function get(
 ): Promise<RouteResult<"getChangeRequest">> {
   const { id } = exchange.path;
   const call = compoundCallOf({ ...exchange, headers: {} }, context);
-  const found = await readChangeRecord(call, toRevision(id));
+  const found = await readChangeRequestDetail(call, toRevision(id));
   if (!found.ok) return fail(found.error, context);
   if (found.value === null)
     return err({
@@ -102,7 +102,7 @@ function summaryOf({ id, head, keys, outdated }: RecordSummary): Schemas["Change
 }
 
 /** Built as text, because values keep the spelling with which they were written. */
-function recordJson(record: ChangeRecord, warnings: readonly string[]): string {
+function recordJson(record: ChangeRequestDetail, warnings: readonly string[]): string {
   const { head, complete, steps } = record;
   const changes = record.changes.map(({ key, deletes, state, proposed, base, movedTo }) =>
     withFields(

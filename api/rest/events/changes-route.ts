@@ -17,12 +17,14 @@ import type { Diagnostics, RouteContext, Shutdown } from "../../http/context.ts"
 import type { FlowControl } from "../../limits/flow-control.ts";
 import type { TargetSet } from "../../limits/target-sets.ts";
 import { fail, type RouteResult, timeLeft } from "../../operations/handler.ts";
+import type { ClientListing } from "../../watch/connected-clients.ts";
 import { openWhenReached } from "../../watch/watch-opening.ts";
 import type { Exchange, Router } from "../router.ts";
 import { openAuditStream } from "./audit-stream.ts";
 
 type Context = RouteContext &
   Shutdown &
+  ClientListing &
   Pick<Diagnostics, "onInternalError"> &
   Pick<FlowControl, "watches" | "targetSets"> & { readonly contract: Contract };
 
@@ -123,7 +125,12 @@ async function streamChanges(
   );
   if (!opened.ok) stream.close();
   if (!opened.ok) return fail(opened.error, context);
-  stream.begin(opened.value);
+  // A request with `waitMs` is a poll, which would come and go in the list.
+  const isListed = query.waitMs === undefined;
+  stream.begin(
+    opened.value,
+    isListed ? context.connected.addStream(exchange.request, caller, stream.targets) : undefined,
+  );
   return ok(stream);
 }
 
@@ -143,6 +150,7 @@ class ChangeStream implements BodyStream {
   /** The stream ends after this long without a change. */
   readonly #waitMs: number;
   #watch: Watch | undefined;
+  #unlist: (() => void) | undefined;
   #isOver = false;
   #go: (() => void) | undefined;
   #stopTimer: () => void = () => undefined;
@@ -173,7 +181,8 @@ class ChangeStream implements BodyStream {
   }
 
   /** Call it once, before the response is sent. */
-  begin(watch: Watch): void {
+  begin(watch: Watch, unlist: (() => void) | undefined): void {
+    this.#unlist = unlist;
     this.#watch = watch;
     this.#context.onClosing.add(this.#end);
     if (this.#context.closing()) this.#end();
@@ -236,6 +245,7 @@ class ChangeStream implements BodyStream {
     this.#stopTimer();
     this.#context.onClosing.delete(this.#end);
     this.#watch?.close();
+    this.#unlist?.();
     if (this.#shared !== undefined) this.#context.targetSets.release(this.#shared);
     this.#shared = undefined;
   }

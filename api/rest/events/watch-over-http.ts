@@ -5,6 +5,7 @@ import { ByteBudget } from "../../../src/flow/limits.ts";
 import type { BodyStream } from "../../contract/reply.ts";
 import { onOneLine } from "../../contract/watch.ts";
 import { fail } from "../../operations/handler.ts";
+import { clientHeader, introductionIn } from "../../watch/connected-clients.ts";
 import type { WatchContext } from "../../watch/context.ts";
 import type { SharedMessage } from "../../watch/frames.ts";
 import { InboundBacklog } from "../../watch/inbound.ts";
@@ -61,6 +62,7 @@ class SessionStream implements BodyStream {
         evict: this.#end,
       }),
       peer: request.socket.remoteAddress ?? "unknown",
+      introduction: introductionIn(request.headers[clientHeader]),
       setReading: () => undefined,
       isConnected: () => !response.destroyed,
       disconnect: this.#end,

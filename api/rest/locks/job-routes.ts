@@ -1,7 +1,7 @@
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   type JobSchedule,
-  jobErrorBytesMax,
+  jobErrorOf,
   type ReadOptions,
   toFence,
 } from "../../../src/service/service.ts";
@@ -10,7 +10,6 @@ import { ownerOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { jobShape } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";
-import { originOf } from "../../http/request-headers.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import {
   fail,
@@ -24,6 +23,7 @@ import {
 } from "../../operations/handler.ts";
 import { executeForHolder } from "../../operations/holder-writes.ts";
 import type { Exchange, Router } from "../router.ts";
+import { bindJobControlRoutes } from "./job-control-routes.ts";
 
 type Context = RouteContext & Pick<FlowControl, "rateLimiter">;
 
@@ -35,8 +35,7 @@ export function bindJobRoutes(router: Router, context: Context): void {
     backpressure: "beforeHandler",
   });
   router.bind("putJob", (exchange) => putJob(exchange, context));
-  router.bind("retryJob", (exchange) => retryJob(exchange, context));
-  router.bind("deleteJob", (exchange) => deleteJob(exchange, context));
+  bindJobControlRoutes(router, context);
 }
 
 async function startJob(
@@ -93,20 +92,13 @@ async function finishJob(
       name,
       fence: toFence(fence),
       outcome,
-      error: error === undefined ? null : storable(error),
+      error: error === undefined ? null : jobErrorOf(error),
     },
     writeOptionsOf(exchange),
     context,
   );
   if (!finished.ok) return fail(finished.error, context);
   return json({ name, ...finished.value, fence, outcome });
-}
-
-/** A long error message must not keep a failure from being recorded. */
-function storable(text: string): string {
-  const bytes = new Uint8Array(jobErrorBytesMax);
-  const { written } = new TextEncoder().encodeInto(text, bytes);
-  return Buffer.from(bytes.buffer, 0, written).toString();
 }
 
 /** Reads a job. Calls on a socket share it. */
@@ -153,28 +145,4 @@ async function putJob(
     writeOptionsOf(exchange),
   );
   return put.ok ? json({ name, ...put.value }) : fail(put.error, context);
-}
-
-async function retryJob(
-  exchange: Exchange<"retryJob">,
-  context: Context,
-): Promise<RouteResult<"retryJob">> {
-  const { name } = exchange.path;
-  const requested = await context.service.execute<"jobRetry">(
-    { kind: "jobRetry", name, tick: exchange.body.tick ?? null },
-    { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) },
-  );
-  return requested.ok ? json({ name, ...requested.value }) : fail(requested.error, context);
-}
-
-async function deleteJob(
-  exchange: Exchange<"deleteJob">,
-  context: Context,
-): Promise<RouteResult<"deleteJob">> {
-  const { name } = exchange.path;
-  const deleted = await context.service.execute<"jobDelete">(
-    { kind: "jobDelete", name },
-    { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) },
-  );
-  return deleted.ok ? json({ name, ...deleted.value }) : fail(deleted.error, context);
 }

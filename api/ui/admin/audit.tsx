@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { AuditAction, AuditRecord } from "../../../openapi/generated/types.ts";
+import { withTickAsDate } from "../../../src/base/tick-text.ts";
 import { client } from "../cluster.ts";
 import { useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
@@ -38,6 +39,10 @@ const actions: Readonly<Record<AuditAction, readonly [title: string, about?: str
   historyCompacted: ["History compacted"],
   jobRetried: ["Job retry requested", "Tick"],
   jobDeleted: ["Job removed"],
+  jobPaused: ["Job paused", "Reason"],
+  jobResumed: ["Job resumed", "Reason"],
+  jobTriggered: ["Job triggered", "Tick and reason"],
+  jobCancelled: ["Job's run cancelled", "Tick and reason"],
   policyPut: ["Policy saved", "Changes"],
   policyDeleted: ["Policy deleted", "Changes"],
   schemaPut: ["Schema saved", "Changes"],
@@ -181,7 +186,9 @@ function Target({ record: { action, target, about } }: { readonly record: AuditR
       </code>
       {about.length > 0 && (
         <Detail>
-          <Text text={`${label === undefined ? "" : `${label}: `}${about.join(", ")}`} />
+          <Text
+            text={`${label === undefined ? "" : `${label}: `}${withTickAsDate(action, about).join(", ")}`}
+          />
         </Detail>
       )}
     </>

@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { adminTokenFindings } from "../../../src/isomorphic/doctor/admin-tokens.ts";
+import { clientFindings } from "../../../src/isomorphic/doctor/clients.ts";
 import { type Finding, needsAction } from "../../../src/isomorphic/doctor/finding.ts";
 import { findingsOf } from "../../../src/isomorphic/doctor/findings.ts";
 import { jobFindings } from "../../../src/isomorphic/doctor/jobs.ts";
@@ -12,11 +13,24 @@ import { Findings } from "./findings.tsx";
 
 /** Each check reads every job. */
 const jobsPeriodMs = 10_000;
+/** Each check lists every client. */
+const clientsPeriodMs = 10_000;
 /** Each check reads every principal and token. */
 const tokensPeriodMs = 60_000;
 
 async function checkJobs(): Promise<readonly Finding[]> {
-  return mayRead("lock") ? jobFindings(client, (name) => `keyhold job show ${quoted(name)}`) : [];
+  return mayRead("lock")
+    ? jobFindings(client, (action, name) => `keyhold job ${action} ${quoted(name)}`)
+    : [];
+}
+
+async function checkClients(): Promise<readonly Finding[]> {
+  if (!mayRead("config")) return [];
+  return clientFindings(client, (subcommand, keys, flags = []) => {
+    const isFlagLike = keys.some((key) => key.startsWith("-"));
+    const words = isFlagLike ? [...flags, "--", ...keys] : [...keys, ...flags];
+    return `keyhold ${subcommand} ${words.map(quoted).join(" ")}`;
+  });
 }
 
 async function checkTokens(): Promise<readonly Finding[]> {
@@ -39,10 +53,11 @@ export function Doctor({ view }: { readonly view: ClusterView }) {
   // A follower knows of no failure, and may not see the leader's directory.
   const isLeader = node?.role === "leader";
   const ofJobs = useFindings(jobsPeriodMs, checkJobs);
+  const ofClients = useFindings(clientsPeriodMs, checkClients);
   const ofTokens = useFindings(tokensPeriodMs, checkTokens);
   const findings = [
     ...findingsOf({ ...view, backups: isLeader ? backups : undefined }, []),
-    ...(view.leaderId === null ? [] : [...ofJobs, ...ofTokens]),
+    ...(view.leaderId === null ? [] : [...ofJobs, ...ofClients, ...ofTokens]),
   ].filter(needsAction);
   return (
     <section class="part" aria-label="Checks">

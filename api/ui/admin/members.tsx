@@ -103,7 +103,7 @@ function actionsOf({ id, kind }: MemberView, { leaderId, members, voters }: Clus
 }
 
 function Status({ member, isLeader }: { readonly member: MemberView; readonly isLeader: boolean }) {
-  const { kind, own, limit, version, lagEntries } = member;
+  const { kind, own, limit, version, lagEntries, behind } = member;
   return (
     <>
       {isLeader ? <Badge tone="good">leader</Badge> : <Badge>{kind}</Badge>}
@@ -114,6 +114,7 @@ function Status({ member, isLeader }: { readonly member: MemberView; readonly is
         </Badge>
       )}
       {(own?.quarantined || own?.diverged) && <Badge tone="warn">recovering</Badge>}
+      {behind !== undefined && !own?.quarantined && <Badge tone="warn">behind</Badge>}
       {!isLeader && lagEntries !== null && (
         <Detail>
           {lagEntries === 0

@@ -41,6 +41,8 @@ export function denialOfView(permissions: Permissions, view: ViewName): string |
     case "locks":
     case "jobs":
       return need(reads("lock"), "on a lock");
+    case "clients":
+      return need(reads("config") || reads("identity"), "on a key or on identity");
     case "cluster":
       return need(reads("cluster"), "on the cluster");
     case "admin":

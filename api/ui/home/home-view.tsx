@@ -15,6 +15,7 @@ import { Ago, Badge, Loading } from "../design/labels.tsx";
 import { granted, homeFolder, mayRead, viewDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { Text } from "../design/text.tsx";
+import { PausedJobRow } from "../jobs/pause.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Empty, Problem } from "../parts.tsx";
 import { goTo, linkTo } from "../routing.ts";
@@ -116,6 +117,11 @@ function Attention() {
         {failing.map((job) => (
           <JobRow job={job} key={job.name} />
         ))}
+      </Panel>
+      <Panel title="Paused jobs" more={linkTo("jobs")}>
+        {itemsOf(jobs).flatMap((job) =>
+          job.paused ? <PausedJobRow name={job.name} pause={job.paused} key={job.name} /> : [],
+        )}
       </Panel>
       <Panel title="Your requests" more={linkTo("review")}>
         {own.map((request) => (

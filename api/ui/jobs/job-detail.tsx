@@ -1,6 +1,8 @@
-import { useId, useState } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useId, useRef, useState } from "preact/hooks";
 import type { Job, JobRunRecord } from "../../../openapi/client/index.ts";
-import { runMs, tickText } from "../../../src/isomorphic/doctor/jobs.ts";
+import { tickText } from "../../../src/base/tick-text.ts";
+import { runMs } from "../../../src/isomorphic/doctor/jobs.ts";
 import { client } from "../cluster.ts";
 import { Elapsed, usePolled } from "../countdown.tsx";
 import { Ago, Loading, ResultNotice } from "../design/labels.tsx";
@@ -8,29 +10,42 @@ import { Action, Denial, useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { Detail, Table } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
-import { Confirm, Empty, EquivalentCommands, Problem } from "../parts.tsx";
+import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { linkTo } from "../routing.ts";
-import { count, failedWrite, quoted, span } from "../words.ts";
+import { count, quoted, span } from "../words.ts";
+import { type Control, type ControlOutcome, JobDialog } from "./job-dialog.tsx";
 import { Health, isRetryable, Outcome, Schedule, Tick } from "./labels.tsx";
+import { Pause } from "./pause.tsx";
 
-/** A job's health and last runs. */
+/** A job's health and last runs, with the controls of an operator. */
 export function JobDetail({ name }: { readonly name: string }) {
-  const [dialog, setDialog] = useState<"remove" | JobRunRecord>();
-  const [outcome, setOutcome] = useState<{ readonly done?: string; readonly problem?: string }>({});
+  const [control, setControl] = useState<Control>();
+  const [outcome, setOutcome] = useState<ControlOutcome>({});
   const read = usePolled(() => client.jobs.get(name), `${outcome.done}`)?.value;
+  // A failed read must not close the dialog in which an operator is typing.
+  const lastRead = useRef<Job>();
   const job = read?.ok ? read.value : undefined;
+  lastRead.current = job ?? lastRead.current;
+  const cancellable = job && cancellableOf(job);
   const denial = useDenial([{ kind: "lock", verb: "break", name }]);
   const reasonId = useId();
-  const open = (next: typeof dialog) => {
-    setOutcome({});
-    setDialog(next);
+  const close = (result: ControlOutcome) => {
+    setControl(undefined);
+    setOutcome(result);
   };
-  const confirm = async (write: Promise<Written>, done: string) => {
-    const result = await write;
-    setDialog(undefined);
-    setOutcome(result.ok ? { done } : { problem: failedWrite(result.error) });
-  };
-  const onCancel = () => setDialog(undefined);
+  const button: Button = (chosen, text, label) => (
+    <Action
+      denial={denial}
+      reasonId={reasonId}
+      {...(label !== undefined && { label, isPlain: true })}
+      onClick={() => {
+        setOutcome({});
+        setControl(chosen);
+      }}
+    >
+      {text}
+    </Action>
+  );
 
   return (
     <article class="entry jobs">
@@ -44,9 +59,10 @@ export function JobDetail({ name }: { readonly name: string }) {
         {job && (
           <div class="actions">
             <Denial id={reasonId} text={denial} />
-            <Action denial={denial} reasonId={reasonId} onClick={() => open("remove")}>
-              Remove
-            </Action>
+            {job.paused ? button({ kind: "resume" }, "Resume") : button({ kind: "pause" }, "Pause")}
+            {cancellable && button({ kind: "cancel", tick: cancellable.tick }, "Cancel run")}
+            {button({ kind: "trigger" }, "Trigger")}
+            {!job.paused && button({ kind: "remove" }, "Remove")}
           </div>
         )}
       </header>
@@ -59,8 +75,13 @@ export function JobDetail({ name }: { readonly name: string }) {
         ) : (
           <Problem text={`Cannot read the job: ${read.error.detail}`} />
         ))}
-      {job && <Facts job={job} />}
-      {job && <Runs job={job} denial={denial} reasonId={reasonId} onRetry={open} />}
+      {job?.paused && (
+        <p class="notice caution">
+          <Pause pause={job.paused} />
+        </p>
+      )}
+      {job && <Facts job={job} button={button} />}
+      {job && <Runs job={job} button={button} />}
       <EquivalentCommands
         title="Do the same with"
         commands={[
@@ -68,64 +89,45 @@ export function JobDetail({ name }: { readonly name: string }) {
           { name: "SDK", text: `const job = await client.jobs.get(${JSON.stringify(name)});` },
         ]}
       />
-      {typeof dialog === "object" && (
-        <Confirm
-          title="Retry this run?"
-          action="Request retry"
-          tone="primary"
-          onConfirm={() =>
-            confirm(client.jobs.retry(name, { tick: dialog.tick }), "Requested the retry.")
-          }
-          onCancel={onCancel}
-        >
-          <p>
-            A scheduler of this job runs tick <Tick tick={dialog.tick} /> again, from its beginning.
-            If none is running, the request waits for one, or for the next call from crontab or a
-            CronJob.
-          </p>
-        </Confirm>
-      )}
-      {dialog === "remove" && (
-        <Confirm
-          title="Remove this job?"
-          action="Remove job"
-          name={name}
-          onConfirm={() => confirm(client.jobs.remove(name), "Removed the job.")}
-          onCancel={onCancel}
-        >
-          <p>
-            This deletes its record, so a host that asks for a finished tick runs it again. It stops
-            no scheduler: one that is still running creates the job again at its next tick.
-          </p>
-        </Confirm>
+      {lastRead.current && control && (
+        <JobDialog job={lastRead.current} control={control} onClose={close} />
       )}
     </article>
   );
 }
 
-type Written =
-  | { readonly ok: true }
-  | { readonly ok: false; readonly error: { readonly code: string; readonly detail: string } };
+/** Makes a button that opens the dialog of `control`. */
+type Button = (control: Control, text: string, label?: string) => ComponentChildren;
 
-function Facts({ job }: { readonly job: Job }) {
-  const { name, healthDetail, schedule, missed, retry, legacyKey } = job;
+/** The run in progress, or else an interrupted one, which a scheduler may be about to repeat. */
+function cancellableOf({ runs, tick }: Job): JobRunRecord | undefined {
+  const newest = runs.find((run) => run.tick === tick);
+  return (
+    runs.find(({ outcome }) => outcome === "running") ??
+    (newest?.outcome === "interrupted" ? newest : undefined)
+  );
+}
+
+function Facts({ job, button }: { readonly job: Job; readonly button: Button }) {
+  const { name, healthDetail, schedule, missed, paused, retry, legacyKey } = job;
   const facts = {
     Health: (
       <>
         <Health job={job} /> {healthDetail !== null && <Text text={healthDetail} />}
       </>
     ),
-    Retry: retry && (
+    [retry?.triggered ? "Trigger" : "Retry"]: retry && (
       <>
-        Tick <Tick tick={retry.tick} /> has not started again.{" "}
+        Tick <Tick tick={retry.tick} /> has not started{!retry.triggered && " again"}.{" "}
         {retry.by === null ? "A user" : <Person author={retry.by} />} requested that{" "}
-        <Ago time={retry.requestedAt} />. It waits for a scheduler, or for the next call from
-        crontab or a CronJob. To run it now:
-        <pre>{`keyhold job once ${quoted(name)} --tick ${tickText(retry.tick)} -- PROGRAM`}</pre>
+        <Ago time={retry.requestedAt} />
+        {retry.reason && <Text text={` (${retry.reason})`} />}.{" "}
+        {button({ kind: "withdraw", tick: retry.tick }, "Withdraw", "Withdraw the request")}
+        <Waiting job={job} request={retry} />
       </>
     ),
     Schedule: <Schedule job={job} />,
-    "Next tick": schedule && <Tick tick={schedule.nextTick} />,
+    "Next tick": schedule && !paused && <Tick tick={schedule.nextTick} />,
     "Missed ticks": missed > 0 && count(missed),
     Lock: <a href={linkTo("locks", name)}>Holder and timeline</a>,
     "Old record": legacyKey && (
@@ -152,13 +154,23 @@ function Facts({ job }: { readonly job: Job }) {
   );
 }
 
-function Runs(props: {
-  readonly job: Job;
-  readonly denial: string | undefined;
-  readonly reasonId: string;
-  readonly onRetry: (run: JobRunRecord) => void;
-}) {
-  const { job, denial, reasonId, onRetry } = props;
+/** Why a requested run has not started. */
+function Waiting(props: { readonly job: Job; readonly request: NonNullable<Job["retry"]> }) {
+  const { job, request } = props;
+  if (job.paused && !request.triggered) return <p>It waits for the end of the pause.</p>;
+  if (job.runs.some(({ outcome }) => outcome === "running"))
+    return <p>It waits for the run in progress.</p>;
+  return (
+    <>
+      <p>
+        It waits for a scheduler, or for the next call from crontab or a CronJob. To run it now:
+      </p>
+      <pre>{`keyhold job once ${quoted(job.name)} --tick ${tickText(request.tick)} -- PROGRAM`}</pre>
+    </>
+  );
+}
+
+function Runs({ job, button }: { readonly job: Job; readonly button: Button }) {
   // Runs come newest first, and only a tick's latest attempt counts.
   const mayRetry = (run: JobRunRecord) =>
     isRetryable(run) &&
@@ -175,9 +187,10 @@ function Runs(props: {
           items={job.runs}
           keyOf={({ fence }) => fence}
           columns={{
-            Tick: ({ tick, attempt }) => (
+            Tick: ({ tick, attempt, triggered }) => (
               <>
                 <Tick tick={tick} />
+                {triggered && <Detail>triggered</Detail>}
                 {attempt > 1 && <Detail>attempt {attempt}</Detail>}
               </>
             ),
@@ -197,17 +210,8 @@ function Runs(props: {
               owner === null ? <span class="soft">unnamed</span> : <Text text={owner} />,
           }}
           actions={(run) =>
-            mayRetry(run) && (
-              <Action
-                denial={denial}
-                isPlain
-                label={`Retry tick ${tickText(run.tick)}`}
-                reasonId={reasonId}
-                onClick={() => onRetry(run)}
-              >
-                Retry
-              </Action>
-            )
+            mayRetry(run) &&
+            button({ kind: "retry", tick: run.tick }, "Retry", `Retry tick ${tickText(run.tick)}`)
           }
         />
       )}

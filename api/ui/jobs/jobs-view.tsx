@@ -10,6 +10,7 @@ import { currentUrl, linkTo } from "../routing.ts";
 import { quoted } from "../words.ts";
 import { JobDetail } from "./job-detail.tsx";
 import { Health, Outcome, Schedule, Tick } from "./labels.tsx";
+import { Pause } from "./pause.tsx";
 
 const limit = 50;
 
@@ -81,7 +82,16 @@ function JobTable({ jobs }: { readonly jobs: readonly Job[] }) {
             <Text text={name} />
           </a>
         ),
-        Health: (job) => <Health job={job} />,
+        Health: (job) => (
+          <>
+            <Health job={job} />
+            {job.paused && (
+              <Detail>
+                <Pause pause={job.paused} />
+              </Detail>
+            )}
+          </>
+        ),
         Schedule: (job) => <Schedule job={job} />,
         "Last run": ({ runs: [last] }) =>
           last === undefined ? (
@@ -94,8 +104,12 @@ function JobTable({ jobs }: { readonly jobs: readonly Job[] }) {
               </Detail>
             </>
           ),
-        "Next tick": ({ schedule }) =>
-          schedule === null ? <span class="soft">–</span> : <Tick tick={schedule.nextTick} />,
+        "Next tick": ({ schedule, paused }) =>
+          schedule === null || paused ? (
+            <span class="soft">–</span>
+          ) : (
+            <Tick tick={schedule.nextTick} />
+          ),
       }}
     />
   );

@@ -1,21 +1,27 @@
 import type { Job, JobRunRecord } from "../../../openapi/client/index.ts";
-import { isTime, outcomes, tickText } from "../../../src/isomorphic/doctor/jobs.ts";
+import { isTime, tickText } from "../../../src/base/tick-text.ts";
+import { outcomeText } from "../../../src/isomorphic/doctor/jobs.ts";
 import { Badge } from "../design/labels.tsx";
 import { Detail } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
 import { moment } from "../words.ts";
 
-export function Health({ job: { health, retry } }: { readonly job: Job }) {
+export function Health({ job: { health, paused, retry } }: { readonly job: Job }) {
   return (
     <>
-      <Badge tone={health === "ok" ? "good" : "bad"}>{health === "ok" ? "healthy" : health}</Badge>
-      {retry !== null && <Badge tone="warn">retry requested</Badge>}
+      {health !== "ok" && <Badge tone="bad">{health}</Badge>}
+      {paused ? (
+        <Badge tone="warn">paused</Badge>
+      ) : (
+        health === "ok" && <Badge tone="good">healthy</Badge>
+      )}
+      {retry !== null && <Badge tone="warn">{retry.triggered ? "run" : "retry"} requested</Badge>}
     </>
   );
 }
 
 export function Outcome({ run }: { readonly run: JobRunRecord }) {
-  return <span class={isRetryable(run) ? "failed" : ""}>{outcomes[run.outcome]}</span>;
+  return <span class={isRetryable(run) && !run.cancelled ? "failed" : ""}>{outcomeText(run)}</span>;
 }
 
 export function isRetryable({ outcome }: JobRunRecord): boolean {

@@ -4,6 +4,7 @@ import type { Result } from "../../../src/base/result.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
 import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { draft, type Outcome, stagedRoot } from "../changes/changes.ts";
+import { KeyClients } from "../clients/lazy-key-clients.ts";
 import { base, client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { saveFile } from "../design/download.ts";
@@ -139,6 +140,9 @@ export function EntryView(props: {
             ? "You are editing this key's change in the draft."
             : "The draft has a change to this key. Edit opens it."}
         </p>
+      )}
+      {stored !== undefined && !isReserved(name) && (
+        <KeyClients name={name} isRollout={entry?.rollout !== undefined} key={stored.revision} />
       )}
       {mode === "edit" ? (
         <Editor

@@ -21,6 +21,7 @@ import {
   PrincipalsNote,
   principalsOf,
 } from "./holders.tsx";
+import { RerunNotice } from "./rerun-notice.tsx";
 import { Timeline } from "./timeline.tsx";
 import { type History, useHistory } from "./use-history.ts";
 
@@ -249,6 +250,7 @@ function LockActions(props: {
             working until its next renewal. Until then, only a check of the fencing token stops its
             writes.
           </p>
+          <RerunNotice name={name} fence={target.fence} />
           {reasonField("Reason, for the audit log")}
         </Confirm>
       )}

@@ -4,6 +4,7 @@ import { type Change, failureOf, propose } from "../changes/changes.ts";
 import { ContentDiff } from "../changes/diff.tsx";
 import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
+import { KeyClients } from "../clients/lazy-key-clients.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { Action, Denial, useDenial } from "../design/permitted.tsx";
@@ -126,6 +127,8 @@ export function RolloutCard(props: {
           </dd>
         </div>
       </dl>
+      {/* A key's own page has this above the value. */}
+      {showsKey && <KeyClients name={key} isRollout key={item.modRevision} />}
       <Problem text={problem} />
       <div class="actions">
         <Action
@@ -158,6 +161,7 @@ export function RolloutCard(props: {
             All clients will use the {question.action === "Promote" ? "new" : "old"} value at once,
             and the rollout ends.
           </p>
+          {isPromoting && <KeyClients name={key} isRollout key={item.modRevision} />}
           <Values item={question.item} />
           {!isChangeRequest && <LeaseWarnings keys={[question.item]} />}
           {isChangeRequest && (

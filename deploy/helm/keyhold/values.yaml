@@ -11,7 +11,8 @@ imagePullSecrets: []
 # The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`, which restarts no pod.
 replicaCount: 3
 
-# How long a restarted pod must be ready before an update stops the next one.
+# How long a restarted pod must be ready before an update stops the next one. Kubernetes 1.33.4 ignores this
+# for the chart's pods, and 1.34.3 honours it (docs/operations/sizing.md).
 minReadySeconds: 10
 
 # The longest that a deleted pod keeps running because the cluster would lose its quorum without it. Keep it well below the

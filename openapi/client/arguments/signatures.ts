@@ -409,6 +409,13 @@ export const clientSignatures = {
     list: read({ options: selecting({ prefix: optionalName, ...paging, ...calling }) }),
     get: read({ name, options: call }),
     retry: write({ name, options: strict(object({ tick: number, ...writing })) }),
+    pause: write({ name, options: strict(object({ reason: text, by: text, ...writing })) }),
+    resume: write({ name, options: strict(object({ reason: text, ...writing })) }),
+    trigger: write({ name, options: strict(object({ reason: text, by: text, ...writing })) }),
+    cancel: write({
+      name,
+      options: strict(object({ reason: text, by: text, tick: number, ...writing })),
+    }),
     remove: write({ name, options: mutation }),
   },
   elections: {
@@ -443,6 +450,15 @@ export const clientSignatures = {
     status: ofNode,
     storeId: read({ options: call }),
     backups: ofNode,
+    clients: read({
+      options: selecting({
+        prefix: optionalName,
+        key: optionalName,
+        revision: digits,
+        ...paging,
+        ...calling,
+      }),
+    }),
     addLearner: write({
       member: required(having("an object such as { id, peerUrl, apiUrl }", "id")),
       options: call,
@@ -504,6 +520,7 @@ export const clientSignatures = {
         storeId: text,
         resync: flag,
         fragments: flag,
+        reportOf: anything,
         onStatus,
       }),
     ),
@@ -526,6 +543,7 @@ const pem = kind(
 export const createClientSignature = stream({
   options: object({
     endpoints: anything,
+    name: anything,
     preferredEndpoint: anything,
     token: anything,
     requestTimeoutMs: digits,

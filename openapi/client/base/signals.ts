@@ -7,16 +7,34 @@ export function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boo
   return aborted && (error === reason || (error instanceof Error && error.cause === reason));
 }
 
+/** axios and got drop the signal's reason, but keep the signal among the request's options. */
+type LibraryError = Error & {
+  readonly config?: { readonly signal?: AbortSignal };
+  readonly options?: { readonly signal?: AbortSignal };
+};
+
 /**
- * Like `isAbortOf`, but also accepts the errors of libraries that drop the signal's reason, such as
- * axios, got and node-fetch. Some, such as openai, name only the error's class.
+ * Whether `error`, or the error that it wraps, comes from an operation that `signal` has cancelled.
+ * Among other abort errors, only a timeout rules that out: node-fetch shows no reason, and a program
+ * may forward `signal` to a controller of its own, with any reason.
  */
-export function looksLikeAbortOf(signal: AbortSignal, error: unknown): boolean {
+export function wasCancelledBy(signal: AbortSignal, error: unknown): "yes" | "maybe" | "no" {
+  if (isAbortOf(signal, error)) return "yes";
+  const abort = [error, (error as Error | undefined)?.cause].find(isAbortError);
+  if (!signal.aborted || abort === undefined) return "no";
+
+  const given = (abort.config ?? abort.options)?.signal;
+  const reason: unknown = abort.cause ?? given?.reason;
+  if (reason === signal.reason) return "yes";
+  return (reason as Error | undefined)?.name === "TimeoutError" ? "no" : "maybe";
+}
+
+/** Some libraries, such as openai, name only the error's class. */
+function isAbortError(error: unknown): error is LibraryError {
   const thrown = error as Error | undefined;
-  const hasAbortName = [thrown, thrown?.cause as Error | undefined]
-    .flatMap((one) => [one?.name, one?.constructor?.name])
-    .some((name) => typeof name === "string" && /(Abort|Canceled)Error$/.test(name));
-  return isAbortOf(signal, error) || (signal.aborted && hasAbortName);
+  return [thrown?.name, thrown?.constructor?.name].some(
+    (name) => typeof name === "string" && /(Abort|Canceled)Error$/.test(name),
+  );
 }
 
 const fanOuts = new WeakMap<AbortSignal, LinkedList<() => void>>();

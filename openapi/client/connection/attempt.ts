@@ -3,11 +3,12 @@
 import type { Problem } from "../../generated/types.ts";
 import { setTimeLimit } from "../base/time-limit.ts";
 import { activeTraceparent, idleClock, type Moment, momentOf } from "../environment.ts";
-import { type BadResponse, invalidRequest, isGatewayFailure } from "../errors.ts";
+import { type BadResponse, invalidRequest, isGatewayFailure, isKeyholdProblem } from "../errors.ts";
 import type { Settings } from "../options.ts";
 import { cancellationOf } from "./batches.ts";
 import type { AnyCall, Fetched, Sendable, SharedOperation } from "./call-types.ts";
 import { type Cancellation, timedOut } from "./cancellation.ts";
+import { concernsOneEndpoint } from "./endpoint-errors.ts";
 import type { Path } from "./health.ts";
 import { type IdempotencyKey, idempotencyHeaders, type SeenPosition } from "./idempotency.ts";
 import type { Link } from "./link.ts";
@@ -35,7 +36,7 @@ export type AttemptPlan = {
   readonly cancellation: Cancellation;
   readonly storeId: string | undefined;
   readonly mayUseLink: boolean;
-  /** The endpoint whose 404 is final, because the call names it or its gateway has started. */
+  /** The endpoint whose error is final, because the call names it or its gateway has started. */
   readonly routedEndpoint: string | undefined;
   readonly seen: SeenPosition;
   readonly turn: Turn | undefined;
@@ -118,8 +119,11 @@ export class Attempt implements Sendable {
       turn?.failed();
       // A gateway that is starting has no routes yet. Until a node has responded, the URL may be wrong.
       const endpoint = this.#path?.endpoint;
-      const mayBeStarting = seen.text !== undefined && endpoint !== this.#plan.routedEndpoint;
-      return failureIn(fetched, endpoint, mayBeStarting);
+      const isRouted = endpoint === this.#plan.routedEndpoint;
+      return failureIn(fetched, endpoint, {
+        isRouted,
+        mayBeStarting: seen.text !== undefined && !isRouted,
+      });
     } catch (error) {
       turn?.failed();
       return error === unpositioned ? unpositioned : this.#failureOf(error);
@@ -307,7 +311,7 @@ export class Attempt implements Sendable {
 function failureIn(
   { error, response: { status, headers } }: Fetched,
   endpoint: string | undefined,
-  mayBeStarting: boolean,
+  { isRouted, mayBeStarting }: { readonly isRouted: boolean; readonly mayBeStarting: boolean },
 ): AttemptOutcome {
   const detail = `${endpoint} returned HTTP ${status} without a Keyhold error body`;
   if (isGatewayFailure(status === 404 && mayBeStarting ? 503 : status, error)) {
@@ -315,8 +319,16 @@ function failureIn(
     return { kind: "noResponse", detail, wasSent: true, gateway: { status, retryAfterMs } };
   }
   const problem = error as Problem | undefined;
-  if (typeof problem?.code === "string") return { kind: "rejected", problem };
-  return { kind: "badResponse", error: { code: "bad_response", detail, status } };
+  const hasCode = typeof problem?.code === "string";
+  const badResponse = { code: "bad_response", detail, status } as const;
+  if (!isRouted && concernsOneEndpoint(status, error))
+    return {
+      kind: "noResponse",
+      detail: isKeyholdProblem(problem) ? `${endpoint}: ${problem?.detail}` : detail,
+      wasSent: false,
+      endpointError: hasCode ? problem : badResponse,
+    };
+  return hasCode ? { kind: "rejected", problem } : { kind: "badResponse", error: badResponse };
 }
 
 /**

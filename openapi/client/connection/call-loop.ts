@@ -11,6 +11,7 @@ import {
   type BadResponse,
   type ClientError,
   errorTable,
+  isKeyholdProblem,
   isRetryable,
   outcomeUnknown,
   storeChanged,
@@ -22,6 +23,7 @@ import { backlogError } from "./backlog.ts";
 import type { AnyCall, Call, CallOutcome, Reply } from "./call-types.ts";
 import { Cancellation } from "./cancellation.ts";
 import type { Connection } from "./connection.ts";
+import { concernsOneNode } from "./endpoint-errors.ts";
 import { type Evidence, type Path, reviewMs } from "./health.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { findUnreadable } from "./json.ts";
@@ -39,6 +41,7 @@ import {
   newRetryState,
   planRetry,
   type RetryBudget,
+  unusableOf,
 } from "./retries.ts";
 import { hasReachedNode, mayBeBlocked, routeProbe } from "./routes.ts";
 import type { TokenGrace } from "./token-grace.ts";
@@ -109,6 +112,8 @@ class CallRun {
   readonly #servedBefore: number;
   /** The attempts that have failed, other than at a node that may only be slow. */
   #failures = 0;
+  /** The endpoints that were unusable or down, from an `endpointError` until a node may have served. */
+  #unusable: Set<string | undefined> | undefined;
   #mayRefreshPosition: boolean;
   #mayFollow: boolean;
   /** After a backoff it goes alone, so that one retry does not bring all later writes with it. */
@@ -188,8 +193,10 @@ class CallRun {
       if (outcome.kind === "unsent") return err(this.#unsent());
       const problem = outcome.kind === "rejected" ? outcome.problem : undefined;
       if (problem && this.#wasTooEarly(problem)) continue;
+      const endpointError = this.#errorOfAllEndpoints(outcome);
       this.#record(outcome);
 
+      if (endpointError !== undefined) return err(this.#unlessUnknown(endpointError));
       if (outcome.kind === "succeeded") {
         this.#noteOlderNode();
         return this.#reply(outcome.data);
@@ -262,6 +269,18 @@ class CallRun {
     return !this.#mayFollow || limitOf(problem) === "followsMs";
   }
 
+  /** Returns the error of an unusable endpoint once each other one is unusable or down too. */
+  #errorOfAllEndpoints(outcome: AttemptOutcome): Problem | BadResponse | undefined {
+    if (outcome.kind !== "noResponse" || outcome.wasSent) {
+      this.#unusable = undefined;
+      return undefined;
+    }
+    if (outcome.endpointError !== undefined) this.#unusable ??= new Set();
+    this.#unusable?.add(this.#path?.endpoint);
+    const isLast = this.#parts.settings.endpoints.every((url) => this.#unusable?.has(url));
+    return isLast ? unusableOf(this.#retries, outcome) : undefined;
+  }
+
   /** A write that was invalid only with `follows` has met a node that does not know it. */
   #noteOlderNode(): void {
     if (this.#mayFollow || !(this.#call.operation in following)) return;
@@ -289,7 +308,10 @@ class CallRun {
     const probe = await this.#attempt({ operation: "getLiveness", send, mutates: false });
     if (probe.kind === "unsent") return probe;
     const isDown =
-      probe.kind === "noResponse" && [502, 503, 504, undefined].includes(probe.gateway?.status);
+      probe.kind === "noResponse" &&
+      (probe.endpointError === undefined
+        ? [502, 503, 504, undefined].includes(probe.gateway?.status)
+        : isKeyholdProblem(probe.endpointError));
     if (isDown && seen.text === undefined) return { ...probe, wasSent: false };
     // A node that has not joined a cluster sends no position, and executes nothing.
     const { idempotencyKey } = this.#call;
@@ -483,7 +505,7 @@ class CallRun {
 
   /** Returns `error`, unless it would hide that an earlier attempt may have taken effect. */
   #unlessUnknown(error: Problem | BadResponse): Problem | BadResponse {
-    if (!this.#retries.mayHaveHappened || !hidesEarlierAttempts(error.code)) return error;
+    if (!this.#retries.mayHaveHappened || !hidesEarlierAttempts(error)) return error;
     return outcomeUnknown(
       `an earlier attempt may have taken effect, and its retry failed: ${error.detail}`,
     );
@@ -493,7 +515,10 @@ class CallRun {
 function evidenceOf(outcome: Exclude<AttemptOutcome, { readonly kind: "unsent" }>): Evidence {
   if (outcome.kind === "succeeded") return "served";
   if (outcome.kind === "badResponse") return "broken";
-  if (outcome.kind === "noResponse") return outcome.isTimeout ? "timedOut" : "broken";
+  if (outcome.kind === "noResponse") {
+    if (isKeyholdProblem(outcome.endpointError)) return "rejected";
+    return outcome.isTimeout ? "timedOut" : "broken";
+  }
   const { problem } = outcome;
   if (isFinal(problem)) return "served";
   return problem.code === "overloaded" || problem.code === "rate_limited" ? "busy" : "rejected";
@@ -516,15 +541,10 @@ function isForgotten(problem: Problem): boolean {
  * Whether an error comes from a gateway, or from a check that a node makes before it looks up the
  * idempotency key. Such an error says nothing about whether an earlier attempt succeeded.
  */
-function hidesEarlierAttempts(code: string): boolean {
-  const early = [
-    "bad_response",
-    "misdirected_request",
-    "origin_not_allowed",
-    "permission_denied",
-    "unauthenticated",
-  ];
-  return early.includes(code) || !Object.hasOwn(errorTable, code);
+function hidesEarlierAttempts(error: Problem | BadResponse): boolean {
+  const { code } = error;
+  const early = ["bad_response", "permission_denied", "unauthenticated"];
+  return early.includes(code) || concernsOneNode(error) || !Object.hasOwn(errorTable, code);
 }
 
 const abortedInFlight = new WeakSet<object>();

@@ -1,7 +1,7 @@
 /** The I/O around `Health`: it opens, pings and closes links, and runs the reviews. */
 import { LinkedList } from "../base/linked-list.ts";
 import { onAbort } from "../base/signals.ts";
-import { idleClock } from "../environment.ts";
+import { idleClock, isNodeHost } from "../environment.ts";
 import type { Settings } from "../options.ts";
 import type { Sendable } from "./call-types.ts";
 import { type Effect, Health, type Observation, type Path, reviewMs } from "./health.ts";
@@ -151,7 +151,13 @@ export class Connection {
   ): Link {
     const { settings, leases } = this.#parts;
     const authorization = settings.authorization?.(endpoint);
-    const headers = { ...settings.headers, ...(authorization && { authorization }) };
+    // In a browser, a gateway's CORS rules might reject a stream that has a further header.
+    const isIntroduced = !isStream || isNodeHost();
+    const headers = {
+      ...(isIntroduced && { "keyhold-client": settings.introduction() }),
+      ...settings.headers,
+      ...(authorization && { authorization }),
+    };
     const link = new Link({
       ...this.#parts,
       endpoint,

@@ -27,6 +27,8 @@ export type LinkedWatch = {
   /** Whether the node owes it a message. */
   readonly isOwed: () => boolean;
   readonly receive: (message: WatchMessage) => void;
+  /** The node asks what the watch's program sees. */
+  readonly onAsked: () => void;
   readonly onLinkChange: () => void;
 };
 
@@ -186,6 +188,9 @@ export class Link extends LinkStatus {
     this.hello = hello;
     this.#cancelHandshakeLimit();
     this.#noteBytes();
+    // Like a change, this request does not show that the node hears this client.
+    if (hello.reports === true)
+      this.socket.on("watch:asked", ({ watchId }) => this.#watches.get(watchId)?.onAsked());
     if (offer !== undefined) {
       const socket = { emit: this.socket.emit.bind(this.socket), on: this.#on };
       this.calls = new LinkCalls({ ...this.#parts, socket, offer });

@@ -2,7 +2,7 @@
 
 import type { Problem } from "../../generated/types.ts";
 import type { Clock } from "../environment.ts";
-import { outcomeUnknown, type Unreachable } from "../errors.ts";
+import { type BadResponse, isKeyholdProblem, outcomeUnknown, type Unreachable } from "../errors.ts";
 import { type RetryOptions, timeMsMax } from "../options.ts";
 
 /** An attempt that got no final response. */
@@ -20,6 +20,8 @@ export type FailedAttempt =
       readonly gateway?: GatewayFailure;
       readonly isTimeout?: true;
       readonly subcode?: TlsFailure | undefined;
+      /** Set if only this endpoint may be unusable. It is the call's error if no other one serves. */
+      readonly endpointError?: Problem | BadResponse;
     };
 
 export type TlsFailure = "certificate_rejected" | "handshake_failed" | "tls_failed";
@@ -29,8 +31,14 @@ type GatewayFailure = { readonly status: number; readonly retryAfterMs: number }
 /**
  * `mayHaveHappened` is never reset, because an attempt without a response may still execute after
  * later ones were rejected. `rejection` is the latest, which says more than a node that is down.
+ * So does `unusable`, an `endpointError`.
  */
-export type RetryState = { attempts: number; mayHaveHappened: boolean; rejection?: Problem };
+export type RetryState = {
+  attempts: number;
+  mayHaveHappened: boolean;
+  rejection?: Problem;
+  unusable?: Problem | BadResponse | undefined;
+};
 
 /** Times are monotonic milliseconds. `random` is uniform in [0, 1). */
 export type RetryContext = {
@@ -46,7 +54,7 @@ export type RetryContext = {
 
 export type NextStep =
   | { readonly kind: "retry"; readonly pauseMs: number }
-  | { readonly kind: "giveUp"; readonly error: Problem | Unreachable };
+  | { readonly kind: "giveUp"; readonly error: Problem | BadResponse | Unreachable };
 
 /** The least time worth giving to a last attempt, or a tenth of the timeout for a short call. */
 const lastAttemptMsMin = 400;
@@ -67,6 +75,7 @@ export function planRetry(
   const pauseMs = Math.min(delayMs, pauseMsMax ?? delayMs);
   retries.attempts++;
   if (failure.kind === "rejected") retries.rejection = failure.problem;
+  else retries.unusable = unusableOf(retries, failure);
   retries.mayHaveHappened ||= context.mutates && isIndeterminate(failure);
   // Do not trade a definite failure for an attempt that would probably time out with an unknown
   // outcome.
@@ -133,16 +142,35 @@ export function quotedSubcode(failure?: FailedAttempt): { readonly subcode?: Tls
   return subcode === "certificate_rejected" ? { subcode } : {};
 }
 
+/**
+ * The endpoint error to report. That of another server is kept, because unlike a node's error it does
+ * not claim that nothing was written. A proxy can replace the response to a write that it forwarded.
+ */
+export function unusableOf(
+  { unusable }: RetryState,
+  { endpointError }: Extract<FailedAttempt, { readonly kind: "noResponse" }>,
+): Problem | BadResponse | undefined {
+  return isForeign(unusable) ? unusable : (endpointError ?? unusable);
+}
+
+function isForeign(error: Problem | BadResponse | undefined): boolean {
+  return error !== undefined && !isKeyholdProblem(error);
+}
+
 /** The error of a call that gives up after `failure`. */
 export function finalError(
-  { attempts, mayHaveHappened, rejection }: RetryState,
+  { attempts, mayHaveHappened, rejection, unusable }: RetryState,
   failure: FailedAttempt,
-): Problem | Unreachable {
+): Problem | BadResponse | Unreachable {
   const last = detailOf(failure);
   if (mayHaveHappened) {
-    const detail = `the outcome is unknown after ${attempts} attempts; last error: ${last}`;
+    const isOther = unusable !== undefined && !last.includes(unusable.detail);
+    const other = isOther ? `; an earlier attempt got: ${unusable.detail}` : "";
+    const detail = `the outcome is unknown after ${attempts} attempts; last error: ${last}${other}`;
     return { ...outcomeUnknown(detail), ...quotedSubcode(failure) };
   }
+  if (unusable !== undefined && (failure.kind === "noResponse" || isForeign(unusable)))
+    return unusable;
   if (failure.kind === "rejected") return failure.problem;
   const earlier = rejection === undefined ? "" : `; an earlier attempt got ${rejection.code}`;
   // The CLI chooses its advice by this field, which is not part of the public type.

@@ -39,6 +39,7 @@ export type CloseHandler<Code = "unauthenticated" | "invalid_request"> = (
 
 /** The further events of a socket that watches and calls share. */
 type SharedNodeEvents = NodeEvents & {
+  readonly "watch:asked": wire.WatchAsked;
   readonly answers: wire.SocketAnswers;
   readonly "calls:writable": object;
   readonly "lock:lost": { readonly leaseId: string };
@@ -47,6 +48,7 @@ type SharedNodeEvents = NodeEvents & {
 };
 
 type SharedClientEvents = ClientEvents & {
+  readonly "watch:report": wire.WatchReportMessage;
   readonly "watch:close": wire.WatchClose;
   /** `SocketCalls`, as JSON text. */
   readonly calls: string;
@@ -95,8 +97,8 @@ export type WatchSocketOptions = {
   /** The node's base URL, which may include a path prefix. */
   readonly endpoint: string;
   /**
-   * Headers for the handshake. Browsers cannot send any, so the token is also sent in the first
-   * message.
+   * Headers for the handshake. Browsers cannot send any, so the token and `keyhold-client` are also
+   * sent in the first message.
    */
   readonly headers: Readonly<Record<string, string>>;
   /** TLS options, if they differ from the host's defaults. */
@@ -251,7 +253,10 @@ function connect(io: typeof import("socket.io-client").io, options: WatchSocketO
     extraHeaders: { ...headers },
     // The connection decides when a handshake has taken too long, and what keeps the process alive.
     timeout: false as never,
-    auth: { token: /^Bearer (.*)/.exec(headers["authorization"] ?? "")?.[1] },
+    auth: {
+      token: /^Bearer (.*)/.exec(headers["authorization"] ?? "")?.[1],
+      client: headers["keyhold-client"],
+    },
     // The library's types allow only a string or a boolean, but it passes the agent on to `ws`.
     agent: (socketAgentFor(endpoint, tls) ?? false) as boolean,
   });

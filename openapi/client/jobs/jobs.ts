@@ -16,6 +16,14 @@ import { RunRecorder } from "./recorder.ts";
 import type { JobParts } from "./runner.ts";
 import { schedule } from "./schedule.ts";
 
+/** Options of `jobs.pause`, `jobs.trigger` and `jobs.cancel`. */
+export type JobControlOptions = WriteOptions & {
+  /** Why, in up to 1,024 bytes. The audit log records it, and readers of the job may see it. */
+  readonly reason?: string;
+  /** Who is acting. With authentication on, the principal is used instead. */
+  readonly by?: string;
+};
+
 /**
  * Scheduled jobs. A job has the name of its lock and needs only that lock's permissions. The
  * cluster records its last ten runs.
@@ -45,15 +53,16 @@ export type JobClient = {
   /**
    * Runs `job` for the current tick, in a process that crontab or a Kubernetes CronJob has started.
    * It succeeds only if the run does, or if another host is running this tick or has run it with
-   * success. An earlier tick for which a retry was requested runs first. Rejects with a TypeError
-   * for an invalid option; what `job` throws is the `cause` of `job_failed`.
+   * success, or if a pause skips the tick. A trigger, or a retry of an earlier tick, runs first.
+   * Rejects with a TypeError for an invalid option; what `job` throws is the `cause` of
+   * `job_failed`.
    *
    * @example
    * ```ts
    * const result = await client.jobs.run("reports/hourly", { cron: "0 * * * *" }, (hold, { tick }) =>
    *   client.config.put("reports/latest", tick, { guard: hold }),
    * );
-   * if (!result.ok) throw new Error(result.error.detail);
+   * if (!result.ok) throw new Error(result.error.detail, { cause: result.error.cause });
    * ```
    */
   readonly run: <Value>(
@@ -104,9 +113,62 @@ export type JobClient = {
     options?: WriteOptions & { readonly tick?: number },
   ) => CallResult<"retryJob">;
   /**
+   * Pauses a job in every replica. Its ticks are skipped, and reruns and retries wait for `resume`.
+   * A run in progress continues, and `trigger` still works. Requires permission to break the lock.
+   * Fails with `job_not_found`.
+   *
+   * @example
+   * ```ts
+   * const { paused } = await unwrap(client.jobs.pause("reports/hourly", { reason: "wrong totals" }));
+   * console.log(`paused by ${paused.by} at ${paused.pausedAt}`);
+   * ```
+   */
+  readonly pause: (name: string, options?: JobControlOptions) => CallResult<"pauseJob">;
+  /**
+   * Ends a pause. The job continues with its next tick. Requires permission to break the lock.
+   *
+   * @example
+   * ```ts
+   * const { changed } = await unwrap(client.jobs.resume("reports/hourly"));
+   * console.log(changed ? "resumed" : "it was not paused");
+   * ```
+   */
+  readonly resume: (
+    name: string,
+    options?: Omit<JobControlOptions, "by">,
+  ) => CallResult<"resumeJob">;
+  /**
+   * Requests one run beside the scheduled ones, also during a pause. It does not wait for the run.
+   * A schedule starts it within ten seconds, and so does the next `jobs.run`. Requires permission to
+   * break the lock.
+   *
+   * @example
+   * ```ts
+   * const { tick } = await unwrap(client.jobs.trigger("reports/hourly", { reason: "late data" }));
+   * console.log(`the run will have tick ${tick}`);
+   * ```
+   */
+  readonly trigger: (name: string, options?: JobControlOptions) => CallResult<"triggerJob">;
+  /**
+   * Ends the run in progress, and withdraws a trigger or a retry that has not started. With `tick`,
+   * it leaves other ticks alone. The run's signal aborts, its guarded writes fail, and its tick runs
+   * again only if it is retried. Code that ignores the signal keeps running. Requires permission to
+   * break the lock. Fails with `run_not_found` if there is nothing to cancel.
+   *
+   * @example
+   * ```ts
+   * const cancelled = await client.jobs.cancel("reports/hourly", { reason: "wrong totals" });
+   * if (!cancelled.ok) console.log(cancelled.error.code);
+   * ```
+   */
+  readonly cancel: (
+    name: string,
+    options?: JobControlOptions & { readonly tick?: number },
+  ) => CallResult<"cancelJob">;
+  /**
    * Removes a job's record, so the cluster forgets which ticks have run. It does not stop a
    * schedule, which creates the record again at its next tick. Requires permission to break the
-   * lock. Fails with `job_blocked` during a run.
+   * lock. Fails with `job_blocked` during a run or a pause.
    *
    * @example
    * ```ts
@@ -150,6 +212,54 @@ export function createJobClient(given: Omit<JobParts, "recorder">): JobClient {
             ...target,
             params: { path: { name } },
             body: defined({ tick }),
+          }),
+      }),
+    pause: async (name, { reason, by, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "pauseJob",
+        footprint: "unordered",
+        name,
+        send: (target) =>
+          rest.POST("/v1/jobs/{name}/pause", {
+            ...target,
+            params: { path: { name } },
+            body: defined({ reason, by }),
+          }),
+      }),
+    resume: async (name, { reason, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "resumeJob",
+        footprint: "unordered",
+        name,
+        send: (target) =>
+          rest.POST("/v1/jobs/{name}/resume", {
+            ...target,
+            params: { path: { name } },
+            body: defined({ reason }),
+          }),
+      }),
+    trigger: async (name, { reason, by, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "triggerJob",
+        footprint: "unordered",
+        name,
+        send: (target) =>
+          rest.POST("/v1/jobs/{name}/trigger", {
+            ...target,
+            params: { path: { name } },
+            body: defined({ reason, by }),
+          }),
+      }),
+    cancel: async (name, { reason, by, tick, ...options } = {}) =>
+      mutate(transport, options, {
+        operation: "cancelJob",
+        footprint: "unordered",
+        name,
+        send: (target) =>
+          rest.POST("/v1/jobs/{name}/cancel", {
+            ...target,
+            params: { path: { name } },
+            body: defined({ reason, by, tick }),
           }),
       }),
     remove: async (name, options = {}) =>

@@ -22,6 +22,7 @@ import { Hold } from "../locks/hold.ts";
 import { verifyFence } from "../locks/lock-request.ts";
 import { defined, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { pauseTextOf } from "./pauses.ts";
 
 /**
  * Options of `locks.once`. Give either `everyMs` or `tick`.
@@ -124,6 +125,7 @@ export function createOnce(
     return err({ code: "invalid_value", detail, issues: [{ message: detail }] });
   };
 
+  /** Whether the job of that name has the tick, or is paused. */
   const isInJob = async (name: string, tick: number, signal?: AbortSignal): Promise<boolean> => {
     const found = await transport.call({
       operation: "getJob",
@@ -133,7 +135,12 @@ export function createOnce(
       mutates: false,
       signal,
     });
-    return found.ok && found.value.data.runs.some((run) => run.tick === tick);
+    if (!found.ok) return false;
+    const { runs, paused } = found.value.data;
+    if (runs.some((run) => run.tick === tick)) return true;
+    if (paused !== undefined)
+      environment.warn?.(`${name} is skipped because the job ${pauseTextOf(paused)}`);
+    return paused !== undefined;
   };
 
   /** Returns why no caller runs `tick`, which this one has skipped, or undefined if one does. */

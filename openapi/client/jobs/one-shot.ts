@@ -6,6 +6,7 @@ import { momentOf } from "../environment.ts";
 import { aborted, lastErrorIn } from "../errors.ts";
 import { checkedOption, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import { logTextOf } from "./failure-text.ts";
 import { JobFollower, pollPauseMs } from "./follower.ts";
 import {
   type JobError,
@@ -14,6 +15,7 @@ import {
   type JobRunOptions,
   jobDefaults,
 } from "./options.ts";
+import { isInPause, pauseTextOf } from "./pauses.ts";
 import { renewalCheck } from "./renewal-check.ts";
 import { briefHoldMs, type JobParts, JobRunner, type TickOutcome } from "./runner.ts";
 import { periodsOf, punctualMs, type Timetable, timetableOf } from "./timetable.ts";
@@ -58,7 +60,7 @@ export async function runOnce<Value>(
       tick,
       lateMs,
     });
-    const isSkipped = result.ok && !result.value.ran;
+    const isSkipped = result.ok && !result.value.ran && !result.value.paused;
     if (isSkipped && lateMs > punctualMs && lateMs <= slowStartMs) warnOfTime();
     return result;
   } finally {
@@ -109,15 +111,18 @@ async function settleTick<Value>(
     const running = record?.runs.find(({ outcome }) => outcome === "running");
     const own = record?.runs.find((run) => run.tick === tick);
 
-    // No other process would act on a retry request, and the next call is for another tick.
-    const retried = record?.retry?.tick ?? tick;
-    if (retried < tick && mayRetry) {
+    // No other process would act on a retry or a trigger, and the next call is for another tick.
+    const { tick: retried = tick, triggered = false } = record?.retry ?? {};
+    if ((triggered ? retried !== tick : retried < tick) && mayRetry) {
       mayRetry = false;
       const outcome = await runner.take(retried, record);
-      if (outcome.kind === "ran" && !outcome.result.ok) warn?.(outcome.result.error.detail);
+      if (outcome.kind === "ran" && !outcome.result.ok) warn?.(logTextOf(outcome.result.error));
       continue;
     }
-    if (isTooLate && own === undefined) return err(runner.tooLate(tick));
+    if (isTooLate && own === undefined && !isInPause(record, tick))
+      return err(runner.tooLate(tick));
+    // A tick that was blocked is now skipped.
+    if (record?.paused !== undefined && own === undefined) awaited = undefined;
 
     const outcome: TickOutcome<Value> =
       awaited !== undefined && awaited.fence === running?.fence && own?.outcome !== "succeeded"
@@ -130,6 +135,15 @@ async function settleTick<Value>(
       const passedOver = previous?.outcome === "interrupted" && runner.failureOf(previous);
       if (passedOver) warn?.(passedOver.detail);
       return outcome.result;
+    }
+
+    if (outcome.kind === "skipped") {
+      if (outcome.cause === "withdrawn")
+        return err(runner.error("job_cancelled", tick, "was cancelled before it started"));
+      const why =
+        outcome.cause === "paused" ? pauseTextOf(record?.paused) : "was paused when it was due";
+      warn?.(`${runner.subjectOf(tick)} is skipped, because the job ${why}`);
+      return ok({ ran: false, tick, run: null, paused: true });
     }
 
     let untilMs = waitMs;

@@ -8,13 +8,19 @@ export const jobDefaults = { ttlMs: 15_000, graceMs: 5_000 } as const;
 
 /** What a job is told about its run. */
 export type JobContext = {
-  /** The scheduled time in Unix milliseconds, or the `tick` that was given to `jobs.run`. */
+  /**
+   * The scheduled time in Unix milliseconds, or the `tick` that was given to `jobs.run`. For a
+   * triggered run, it is the time of the trigger.
+   */
   readonly tick: number;
+  /** Whether `jobs.trigger` requested this run. The SDK always sets it. */
+  readonly triggered?: boolean;
   /** 1, or more if this tick was interrupted or retried. */
   readonly attempt: number;
   /**
    * Asks the job to stop. The `code` of its reason is `lock_lost`, `job_timed_out`, or
-   * `job_interrupted` for a handover.
+   * `job_interrupted` for a handover. A cancellation is a `lock_lost` that says who cancelled the
+   * run and why.
    */
   readonly signal: AbortSignal;
 };
@@ -61,7 +67,10 @@ export type JobOptions = {
 export type JobScheduleOptions<Value = unknown> = JobOptions & {
   /** Five fields, as in `0 3 * * *`, six with seconds first, or a name such as `@hourly`. */
   readonly cron: string;
-  /** Called for each failure, and for each tick that no host runs. Default: a console warning. */
+  /**
+   * Called for each failure, and for each tick that no host runs. Default: a console warning, with
+   * the stack and the causes of what the job threw.
+   */
   readonly onError?: (error: JobError) => void;
   /** Called after a run in this process has succeeded and is recorded. */
   readonly onRun?: (run: JobSuccess<Value>) => void;
@@ -106,15 +115,24 @@ export type JobSuccess<Value> = {
   readonly value: Value;
 };
 
-/** This call ran the tick, or another host is running it or has run it with success. */
+/**
+ * This call ran the tick, another host is running it or has run it with success, or a pause has
+ * skipped it.
+ */
 export type JobOutcome<Value> =
   | JobSuccess<Value>
-  | { readonly ran: false; readonly tick: number; readonly run: wire.JobRunRecord | null };
+  | {
+      readonly ran: false;
+      readonly tick: number;
+      readonly run: wire.JobRunRecord | null;
+      /** The job is paused, or was paused when this tick was due. */
+      readonly paused?: true;
+    };
 
 /**
  * Why a tick was not done. `code` is `job_failed`, `job_timed_out`, `job_interrupted`,
- * `job_missed`, `job_blocked`, `job_unrecorded` or `tick_behind`, or else that of a failed request,
- * such as `permission_denied`.
+ * `job_cancelled`, `job_missed`, `job_blocked`, `job_unrecorded` or `tick_behind`, or else that of
+ * a failed request, such as `permission_denied`.
  */
 export type JobError = {
   readonly code: KeyholdErrorCode;

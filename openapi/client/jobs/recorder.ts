@@ -5,7 +5,12 @@ import type { KeyholdErrorCode } from "../errors.ts";
 import type { HoldToken } from "../locks/hold.ts";
 import type { CallOptions } from "../options.ts";
 
-export type RequestError = { readonly code: KeyholdErrorCode; readonly detail: string };
+export type RequestError = {
+  readonly code: KeyholdErrorCode;
+  readonly detail: string;
+  /** For `run_conflict`, the run as the cluster has recorded it. */
+  readonly run?: wire.JobRunRecord | null;
+};
 
 type RunEnd = {
   readonly body: wire.JobFinishRequest;

@@ -1,6 +1,7 @@
 /** Takes one tick of a job: starts it in the cluster, calls the job, and records how it ended. */
 
 import type * as wire from "../../generated/types.ts";
+import { oneLine } from "../base/one-line.ts";
 import { linkedController, onAbort, pause } from "../base/signals.ts";
 import { encodeOperation } from "../connection/batches.ts";
 import type { Notifier } from "../connection/call-types.ts";
@@ -9,11 +10,13 @@ import type { Transport } from "../connection/transport.ts";
 import { errorTable, type KeyholdErrorCode, LockLostError } from "../errors.ts";
 import { confirmHold } from "../locks/acquire.ts";
 import { setLossCheck } from "../locks/fences.ts";
-import type { Hold } from "../locks/hold.ts";
+import { actorTextOf, type Hold } from "../locks/hold.ts";
 import { busyOrPaused } from "../locks/renewer.ts";
 import { type CallOptions, checkedOption, defined, timeMsMax } from "../options.ts";
 import { err, KeyholdError, ok, type Result } from "../result.ts";
+import { describeFailure } from "./failure-text.ts";
 import {
+  type JobContext,
   type JobError,
   type JobFunction,
   type JobOptions,
@@ -53,6 +56,7 @@ export type TickOutcome<Value> =
       readonly missed: JobError | undefined;
     }
   | { readonly kind: "taken"; readonly run: wire.JobRunRecord | null }
+  | { readonly kind: "skipped"; readonly cause: "paused" | "wasPaused" | "withdrawn" }
   | { readonly kind: "blocked" | "behind" | "unavailable"; readonly error: JobError };
 
 type Ending<Value> =
@@ -227,7 +231,10 @@ export class JobRunner<Value> {
     });
     if (!reply.ok) {
       const { error } = reply;
-      if (error.code === "tick_taken") return { kind: "taken", run: error.run };
+      if (error.code === "tick_taken")
+        return error.skipped === undefined
+          ? { kind: "taken", run: error.run }
+          : { kind: "skipped", cause: error.skipped };
       if (error.code === "job_blocked")
         return { kind: "blocked", error: this.blocked(tick, error.run) };
       if (error.code !== "tick_behind")
@@ -258,9 +265,12 @@ export class JobRunner<Value> {
 
   /** `what` continues a sentence whose subject is the job or its tick. */
   error(code: KeyholdErrorCode, tick: number | undefined, what: string, cause?: unknown): JobError {
-    const subject = `job ${this.#name}`;
-    const detail = `${tick === undefined ? "" : `tick ${this.#textOf(tick)} of `}${subject} ${what}`;
+    const detail = `${this.subjectOf(tick)} ${what}`;
     return { code, detail, job: this.#name, tick, ...defined({ cause }) };
+  }
+
+  subjectOf(tick: number | undefined): string {
+    return `${tick === undefined ? "" : `tick ${this.#textOf(tick)} of `}job ${this.#name}`;
   }
 
   requestError(tick: number | undefined, cause: RequestError): JobError {
@@ -292,19 +302,26 @@ export class JobRunner<Value> {
   /** The failure of a recorded run, or undefined if it is running or has succeeded. */
   failureOf(run: wire.JobRunRecord): JobError | undefined {
     if (run.outcome === "running" || run.outcome === "succeeded") return undefined;
+    const again = "and runs again only if it is retried";
+    if (run.cancelled)
+      return this.error(
+        "job_cancelled",
+        run.tick,
+        `was ${oneLine(run.error ?? "cancelled")}, ${again}`,
+      );
     const { code, verb } = failures[run.outcome];
     const why = run.error === null ? "" : ` with ${JSON.stringify(run.error)}`;
-    const what = `${verb}${runnerTextOf(run)}${why}, and runs again only if it is retried`;
+    const what = `${verb}${runnerTextOf(run)}${why}, ${again}`;
     return this.error(code, run.tick, what);
   }
 
   async #runAndRecord(
     hold: Hold,
-    { tick, attempt }: wire.JobStarted,
+    { tick, attempt, triggered = false }: wire.JobStarted,
     onLateRecord: TakeOptions<Value>["onLateRecord"],
   ): Promise<Result<JobSuccess<Value>, JobError>> {
     const transport = this.#transport;
-    const ending = await this.#call(hold, { tick, attempt });
+    const ending = await this.#call(hold, { tick, attempt, triggered });
     // The record frees the lock, although the job may still be running.
     if (ending.outcome === "timedOut" || ending.outcome === "interrupted")
       setLossCheck(hold, () => new LockLostError("notHolder", ending.error));
@@ -328,6 +345,18 @@ export class JobRunner<Value> {
     // Stops the renewals without a release, which would be a wasted request.
     hold.handOver();
 
+    if (unrecorded?.run?.cancelled) {
+      const { by, cancellation } = (hold.signal.reason as LockLostError).broken ?? {};
+      const who = by && cancellation ? ` ${actorTextOf(by, cancellation.reason)}` : "";
+      return err(
+        this.error(
+          "job_cancelled",
+          tick,
+          `was cancelled${who}`,
+          "cause" in ending ? ending.cause : undefined,
+        ),
+      );
+    }
     if (ending.outcome !== "succeeded") {
       const { code, verb } = failures[ending.outcome];
       const advice = ending.error.endsWith(busyOrPaused) ? blockingAdvice : "";
@@ -339,7 +368,7 @@ export class JobRunner<Value> {
   }
 
   /** Calls the job, and waits until it settles or has ignored its signal for `graceMs`. */
-  async #call(hold: Hold, run: { tick: number; attempt: number }): Promise<Ending<Value>> {
+  async #call(hold: Hold, run: Omit<JobContext, "signal">): Promise<Ending<Value>> {
     const { clock } = this.#transport.settings.environment;
     const { timeLimitMs, graceMs } = this.#options;
     const stop = new AbortController();
@@ -449,7 +478,11 @@ export class JobRunner<Value> {
 
   #textOf(tick: number | null): string {
     const date = new Date(tick ?? Number.NaN);
-    const isTime = this.#timetable !== undefined && !Number.isNaN(date.getTime());
+    // Without a schedule, a tick is any number. Those of the years 2001 to 2286 are taken for times.
+    const isTime =
+      this.#timetable === undefined
+        ? tick !== null && tick >= 1e12 && tick < 1e13
+        : !Number.isNaN(date.getTime());
     return isTime ? date.toISOString().replace(".000Z", "Z") : String(tick);
   }
 }
@@ -499,17 +532,6 @@ function failureIn(returned: unknown): Returned | undefined {
     if (!isInArray || Object.hasOwn(errorTable, String(result.error?.code))) return result;
   }
   return undefined;
-}
-
-/** Describes an Error, the error of a `Result`, a failed `Response`, or any other thrown value. */
-function describeFailure(cause: unknown): string {
-  if (typeof cause !== "object" || cause === null) return String(cause) || "an empty string";
-  const { message, code, detail, status, name } = cause as Readonly<Record<string, unknown>>;
-  if (typeof message === "string" && message !== "") return message;
-  const parts = [code, detail].filter((part) => typeof part === "string");
-  if (parts.length > 0) return parts.join(": ");
-  if (typeof status === "number") return `status ${status}`;
-  return typeof name === "string" ? name : "an error without a message";
 }
 
 /** A lock that was broken since the last renewal did not protect the whole run. */

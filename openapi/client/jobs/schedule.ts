@@ -8,6 +8,7 @@ import { callSafely } from "../base/listeners.ts";
 import { Operations } from "../base/operations.ts";
 import { linkedController, pause } from "../base/signals.ts";
 import { momentOf, testedSchedules } from "../environment.ts";
+import { logTextOf } from "./failure-text.ts";
 import { JobFollower, pollPauseMs } from "./follower.ts";
 import type {
   JobError,
@@ -17,6 +18,7 @@ import type {
   JobScheduleOptions,
   JobSuccess,
 } from "./options.ts";
+import { isInPause, pauseTextOf } from "./pauses.ts";
 import { briefHoldMs, type JobParts, JobRunner, type TickOutcome } from "./runner.ts";
 import {
   isSameSchedule,
@@ -35,6 +37,8 @@ const lastFlushMs = 2_000;
  * more. This is less than the minute after which a node reports the job as overdue.
  */
 const abandonedMs = 30_000;
+/** How long the report of a blocked tick waits to learn whether the job is paused. */
+const pauseCheckMs = 1_000;
 const ownerBytesMax = 256;
 
 export function schedule<Value>(
@@ -107,6 +111,8 @@ class Scheduler<Value> {
   readonly #given: SchedulerParts<Value>;
   /** The first tick that has not been seen to start. */
   #next: number;
+  /** The last tick that the current pause has rejected. It may prove to be no time of that pause. */
+  #rejected: number | undefined;
   #isDeclared = false;
   #hasInherited = false;
   /** When the next step is due even without a change, on the wall clock. */
@@ -182,6 +188,8 @@ class Scheduler<Value> {
       return "waiting";
     }
     const record = found.ok ? found.value : undefined;
+    if (record?.paused !== undefined) this.#warnOfPause(record.name, record.paused);
+    else if (record !== undefined) this.#resume(record);
     const inherited = record && this.#inherited(record);
     if ((inherited === undefined && !(await this.#declare(record))) || halt.aborted)
       return "waiting";
@@ -197,7 +205,10 @@ class Scheduler<Value> {
     const unfinished = record && this.#unfinished(record);
     const running = record?.runs.find(({ outcome }) => outcome === "running");
     const due = inherited ?? this.#due();
-    if (unfinished !== undefined && running === undefined) {
+    // A trigger must not make a tick late that is already due.
+    const yields =
+      due !== undefined && record?.retry?.triggered && record.retry.tick === unfinished;
+    if (unfinished !== undefined && running === undefined && !yields) {
       const tickOutcome = await this.#take(unfinished, record);
       this.#reportOutcome(tickOutcome, unfinished, Number.POSITIVE_INFINITY);
       if (tickOutcome.kind === "ran") return "progressed";
@@ -208,17 +219,22 @@ class Scheduler<Value> {
 
     const lateMs = this.#nowMs() - due;
     if (!record?.runs.some(({ tick }) => tick === due)) {
-      if (options.catchUp === false && lateMs > punctualMs) {
+      // The start of a skipped tick is rejected, and records when the next one is due.
+      const isSkipped = isInPause(record, due);
+      if (options.catchUp === false && lateMs > punctualMs && !isSkipped) {
         this.#report(runner.tooLate(due));
       } else {
         // A start could overtake the rerun of a run that was just handed over. But only the
         // cluster knows whether a run of `locks.once` is this tick under another number.
         const tickOutcome: TickOutcome<Value> =
-          running !== undefined && running.tick < due && record?.legacyKey === null
+          running !== undefined && running.tick < due && record?.legacyKey === null && !isSkipped
             ? { kind: "blocked", error: runner.blocked(due, running) }
             : await this.#take(due, record, inherited === undefined ? undefined : this.#next);
         const waitedMs = this.#nowMs() - (inherited ?? this.#next);
         this.#reportOutcome(tickOutcome, due, waitedMs);
+        const isOwn = inherited === undefined && !this.#added.has(due);
+        if (isOwn && tickOutcome.kind === "skipped" && tickOutcome.cause === "paused")
+          this.#rejected = due;
         if (tickOutcome.kind === "blocked" && running !== undefined && waitedMs >= briefHoldMs)
           return "following";
         if (tickOutcome.kind === "blocked" || tickOutcome.kind === "unavailable") return "waiting";
@@ -229,6 +245,13 @@ class Scheduler<Value> {
     this.#added.get(due)?.();
     this.#added.delete(due);
     return "progressed";
+  }
+
+  /** Makes a rejected tick due again if it was before the pause, or after it by the leader's clock. */
+  #resume(record: wire.Job): void {
+    if (this.#rejected !== undefined && !isInPause(record, this.#rejected))
+      this.#next = Math.min(this.#next, this.#rejected);
+    this.#rejected = undefined;
   }
 
   /**
@@ -264,7 +287,11 @@ class Scheduler<Value> {
         await pause(clock, Math.max(0, Math.min(idlePauseMs, leftMs)), ended.signal, closed);
         if (ended.signal.aborted || closed.aborted) return;
         if (this.#nowMs() < next + briefHoldMs) continue;
-        this.#report(runner.overrun(next, tick));
+        const found = await Promise.race([
+          runner.read(ended.signal),
+          pause(clock, pauseCheckMs, ended.signal, closed).then(() => undefined),
+        ]);
+        if (!(found?.ok && isInPause(found.value, next))) this.#report(runner.overrun(next, tick));
         next = timetable.after(this.#nowMs());
       }
     };
@@ -317,8 +344,9 @@ class Scheduler<Value> {
     return true;
   }
 
-  /** The tick that is to run again. Reports an interrupted one that is not. */
+  /** The tick that is triggered, or is to run again. Reports an interrupted one that is not. */
   #unfinished(record: wire.Job): number | undefined {
+    if (record.paused !== undefined) return record.retry?.triggered ? record.retry.tick : undefined;
     const { runner } = this.#given;
     const run = record.runs.find(({ tick }) => tick === record.tick);
     if (run?.outcome === "interrupted" && record.retry?.tick !== run.tick) {
@@ -330,6 +358,7 @@ class Scheduler<Value> {
 
   #reportOutcome(tickOutcome: TickOutcome<Value>, tick: number, waitedMs: number): void {
     const { options, runner } = this.#given;
+    if (tickOutcome.kind === "skipped") return;
     if (tickOutcome.kind === "ran") {
       const { result, missed } = tickOutcome;
       this.#reported.delete("start");
@@ -344,6 +373,13 @@ class Scheduler<Value> {
     } else if (tickOutcome.kind !== "blocked" || waitedMs >= briefHoldMs) {
       this.#reportOnce("start", tickOutcome.error, `${tickOutcome.error.code} ${tick}`);
     }
+  }
+
+  /** A pause is no error, but the application's log should say why the job is silent. */
+  #warnOfPause(name: string, paused: wire.JobPause): void {
+    if (this.#reported.get("pause") === paused.pausedAt) return;
+    this.#reported.set("pause", paused.pausedAt);
+    this.#given.parts.transport.settings.environment.warn?.(`job ${name} ${pauseTextOf(paused)}`);
   }
 
   #reportSuccess(run: JobSuccess<Value>): void {
@@ -363,7 +399,7 @@ class Scheduler<Value> {
 
   #report(error: JobError): void {
     const { clock, warn } = this.#given.parts.transport.settings.environment;
-    const { onError = ({ detail }) => warn?.(detail) } = this.#given.options;
+    const { onError = () => warn?.(logTextOf(error)) } = this.#given.options;
     callSafely(clock, () => onError(error));
   }
 

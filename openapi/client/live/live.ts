@@ -1,4 +1,4 @@
-import type { WatchTarget } from "../../generated/types.ts";
+import type { ClientRejection, WatchTarget } from "../../generated/types.ts";
 import { withChecks } from "../arguments/arguments.ts";
 import { liveSignatures } from "../arguments/signatures.ts";
 import { Listeners } from "../base/listeners.ts";
@@ -15,6 +15,7 @@ import { type CallOptions, callTimeoutMs, checkedOption } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { hurryConfirmations } from "../watches/confirmations.ts";
 import type { EventsItem, SnapshotItem } from "../watches/cursor.ts";
+import { failedConfigsOf, type Seen } from "../watches/reports.ts";
 import { openWatch, type Watch, type WatchFailure, type WatchItem } from "../watches/watch.ts";
 import {
   type CachedValues,
@@ -355,6 +356,9 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   #retries = 0;
   /** Why a key's value cannot be parsed, or its references cannot be resolved. */
   #broken: ReadonlyMap<string, Breakage> = new Map();
+  #referencesOf: ResolvedView["referencesOf"] = () => [];
+  /** What the program sees of the cluster's values. Undefined until they have arrived. */
+  #seen: Seen | undefined;
 
   constructor(transport: Transport, prefix: Prefix, options: LiveOptions<Schema>) {
     const prefixes = [prefix].flat();
@@ -496,6 +500,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
       if (await this.#watchOnce()) failures = 0;
       await pause(settings.environment.clock, backoffMs(failures), this.#signal);
     }
+    failedConfigsOf(this.#transport.connection).set(this, false);
     // No listener is called before the caller has the live config, even if it was closed before.
     await Promise.resolve();
     this.#unlink();
@@ -524,13 +529,17 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     let watch: Watch | undefined;
     const open = (targets: readonly WatchTarget[]): Watch => {
       const onStatus = (state: "live" | "away") => {
-        if (state === "live") this.#failures.connected();
+        if (state === "live") {
+          this.#failures.connected();
+          failedConfigsOf(connection).set(this, false);
+        }
         this.#updateStatus(
           state === "live" ? { state, watchFailure: null, lastError: null } : { state },
         );
       };
       const onRetry = (detail: string) => this.#noteRetry(detail);
-      const options = { targets, resync: true, onStatus, signal: this.#signal };
+      const reportOf = () => this.#seen;
+      const options = { targets, resync: true, onStatus, reportOf, signal: this.#signal };
       watch = openWatch(this.#transport, options, { onRetry, takesUnreadable: true });
       return watch;
     };
@@ -576,6 +585,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   #noteFailure(watchFailure: WatchFailure): void {
     const { code, detail } = watchFailure;
     this.#failures.note("watch", `its watch failed, so it receives no changes: ${code}: ${detail}`);
+    failedConfigsOf(this.#transport.connection).set(this, true);
     this.#updateStatus({ watchFailure });
   }
 
@@ -626,7 +636,8 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   }
 
   /** A key with a broken reference keeps its last valid value. */
-  #updateOfView({ changed, isWhole, broken }: ResolvedView): Update {
+  #updateOfView({ changed, isWhole, broken, referencesOf }: ResolvedView): Update {
+    this.#referencesOf = referencesOf;
     if (isWhole) this.#writtenAt.clear();
     this.#broken = broken;
     const changes = [...changed].map(([key, entry]) => {
@@ -656,7 +667,7 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const changes = this.#guard.filter(position.storeId, update, () => this.#validValues());
     this.#values.take(changes, update.isWhole);
     const { published, rejected: invalid } = this.#values.accept(this.#writtenAt);
-    const rejected = this.#report(source, published !== null, invalid);
+    const rejected = this.#report(source, position, published !== null, invalid);
     this.#warnOfMissingSlash(changes);
     this.#position = position;
     if (published === null) this.#updateStatus({ rejected });
@@ -690,11 +701,12 @@ class LiveConfigRunner<Schema extends StandardSchema> {
   }
 
   /**
-   * Lists and logs every stored value that is not in use, and notes those that have no last valid
-   * value.
+   * Lists, logs and reports every stored value that is not in use, and notes those that have no last
+   * valid value.
    */
   #report(
     source: "cache" | "cluster",
+    position: Position,
     isPublished: boolean,
     invalid: readonly Rejection[],
   ): readonly RejectedValue[] {
@@ -717,11 +729,32 @@ class LiveConfigRunner<Schema extends StandardSchema> {
     const isReplaced = ({ key }: Rejection) =>
       key === undefined || !isPublished || !this.#values.table.stored.has(key);
     this.#replaced = [...unused.filter(isReplaced), ...misplaced].map(shown);
+    if (source === "cluster") {
+      const rejected = [
+        ...unused.flatMap((one) => this.#toWire(one, isReplaced(one))),
+        ...misplaced.flatMap((one) => this.#toWire(one, true)),
+      ];
+      // Without a valid object, the program gets none of the changes, not even the valid ones.
+      this.#seen = { ...position, rejected, incomplete: !isPublished || this.#guard.kept.size > 0 };
+    }
     const kept = [...this.#guard.kept].map(([name, storeId]) => ({
       name,
       detail: `the cluster's new store has no keys under "${name}", so the values of store ${storeId} are kept`,
     }));
     return [...kept, ...all.map(shown)];
+  }
+
+  #toWire({ key }: Rejection, isReplaced: boolean): readonly ClientRejection[] {
+    if (key === undefined) return [];
+    const modRevision = this.#writtenAt.get(key) ?? Number.MAX_SAFE_INTEGER;
+    return [
+      {
+        key,
+        fallback: isReplaced ? "default" : "last_valid",
+        ...(modRevision < Number.MAX_SAFE_INTEGER && { modRevision }),
+        references: this.#referencesOf(key),
+      },
+    ];
   }
 
   #updateStatus(changed: Partial<LiveStatus>): void {

@@ -32,6 +32,8 @@ export type ResolvedView = {
   /** Whether `changed` has every key. */
   readonly isWhole: boolean;
   readonly broken: ReadonlyMap<string, Breakage>;
+  /** The watched keys that a key's value refers to, at any depth. Call it before the next view. */
+  readonly referencesOf: (key: string) => readonly string[];
 };
 
 type ResolvedWatchOptions = {
@@ -182,6 +184,8 @@ class ResolvedKeys {
       changed,
       isWhole,
       broken,
+      referencesOf: (key) =>
+        [...(all.get(key)?.referred ?? [])].filter((one) => typeof blockers.get(one) !== "string"),
       get entries() {
         const whole = [...all].filter(([key]) => !broken.has(key));
         return new Map(whole.map(([key, { entry }]) => [key, entry]));

@@ -1,4 +1,4 @@
-import { looksLikeAbortOf, pause } from "../base/signals.ts";
+import { pause, wasCancelledBy } from "../base/signals.ts";
 import { type CallResult, mutate } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
@@ -69,9 +69,10 @@ export type ElectionClient = {
    *
    * If `work` throws an error of the SDK and leadership is lost, as after a rejected guarded write,
    * the client campaigns again too, and its warning names the error. Once `hold.signal` has aborted,
-   * the error of a cancelled request, as from fetch or axios, also ends only the term. Any other
-   * error thrown by `work` is rethrown. That includes the error of a call that fails while this
-   * process still leads.
+   * the error of a request that it has cancelled, as from fetch or axios, also ends only the term.
+   * So does an abort error that does not show which signal caused it, but with a warning. Any other
+   * error thrown by `work` is rethrown. That includes a timeout of its own, and the error of a call
+   * that fails while this process still leads.
    *
    * @example
    * ```ts
@@ -209,7 +210,9 @@ async function lead<Value>(
       try {
         return await work(hold);
       } catch (error) {
-        if (!looksLikeAbortOf(hold.signal, error)) thrown = `. Its function threw ${nameOf(error)}`;
+        const cancelled = wasCancelledBy(hold.signal, error);
+        if (cancelled !== "yes") thrown = `. Its function threw ${nameOf(error)}`;
+        if (cancelled === "maybe") thrown += " after an abort that may not be that of hold.signal";
         throw error;
       }
     });

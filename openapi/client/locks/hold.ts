@@ -1,6 +1,7 @@
 import type * as wire from "../../generated/types.ts";
 import { conditionOrTtlIn } from "../arguments/option-names.ts";
 import { Listeners } from "../base/listeners.ts";
+import { oneLine } from "../base/one-line.ts";
 import { onAbort } from "../base/signals.ts";
 import type { IdempotencyKey } from "../connection/idempotency.ts";
 import { type Transport, tracked } from "../connection/transport.ts";
@@ -59,6 +60,11 @@ export type Loss = Pick<LockLost, "reason" | "detail" | "broken">;
 /** Why a hold has ended. */
 type Ending = Omit<Loss, "reason"> & { readonly reason: LockLostError["reason"] };
 
+/** Such as `by ann: it hangs`. */
+export function actorTextOf(by: string, reason: string | null): string {
+  return oneLine(reason === null ? `by ${by}` : `by ${by}: ${reason}`);
+}
+
 /** The loss that a node's `error` reveals. `detail` describes it, unless the lock was broken. */
 export function lossFrom(
   error: { readonly code: string; readonly broken?: wire.LockBreak },
@@ -67,8 +73,11 @@ export function lossFrom(
 ): Loss {
   const { broken } = error;
   if (broken === undefined) return { reason, detail };
-  const why = broken.reason === null ? "" : `: ${broken.reason}`;
-  return { reason, detail: `the lock ${broken.name} was broken by ${broken.by}${why}`, broken };
+  const { name, by, cancellation } = broken;
+  const what = cancellation
+    ? `the run of job ${name} was cancelled`
+    : `the lock ${name} was broken`;
+  return { reason, detail: `${what} ${actorTextOf(by, (cancellation ?? broken).reason)}`, broken };
 }
 
 /**

@@ -1,5 +1,5 @@
 import type * as wire from "../../generated/types.ts";
-import { isAbortOf, looksLikeAbortOf } from "../base/signals.ts";
+import { isAbortOf, wasCancelledBy } from "../base/signals.ts";
 import { mutate, queryOf, read } from "../connection/calls.ts";
 import { scoped, type Transport, tracked } from "../connection/transport.ts";
 import {
@@ -299,8 +299,10 @@ export function createLockClient(
       // The work may be committed, so its result must not get lost with the lock.
       return loss === undefined ? ok(value) : err(withResult(loss.error, value));
     } catch (error) {
-      const isAbort = reportsErrorsAsLoss ? looksLikeAbortOf : isAbortOf;
-      let lost = isAbort(hold.signal, error) ? lockLostOf(hold) : undefined;
+      const isAbort = reportsErrorsAsLoss
+        ? wasCancelledBy(hold.signal, error) !== "no"
+        : isAbortOf(hold.signal, error);
+      let lost = isAbort ? lockLostOf(hold) : undefined;
       if (reportsErrorsAsLoss && isSdkError(error) && hold.state !== "released") {
         // A shutdown also aborts the signal, but it must not hide the failure of a final write.
         if (fencingOf(hold).loss() !== undefined) lost = lockLostOf(hold);

@@ -65,6 +65,7 @@ export function hurryConfirmations({ connection, settings }: Transport): () => v
 export class Confirmations {
   readonly #parts: Parts;
   readonly #plans = new Map<string, Plan>();
+  readonly #reporters = new Map<string, () => wire.WatchReport | undefined>();
   /** A slow renewal outlasts its request. */
   #renewing:
     | { readonly watchId: string; readonly sentAt: Moment; readonly leases: RenewedLease[] }
@@ -90,6 +91,11 @@ export class Confirmations {
         : Math.min(nowMs + confirmMs, currentUntilMs - currentMarginMs);
     this.#plans.set(watchId, { dueAtMs, askedAtMs: this.#plans.get(watchId)?.askedAtMs });
     this.#schedule(roundInMs);
+  }
+
+  /** Each request of the watch also carries the report that `take` returns, if any. */
+  carryReports(watchId: string, take: () => wire.WatchReport | undefined): void {
+    this.#reporters.set(watchId, take);
   }
 
   hurry(): void {
@@ -118,6 +124,7 @@ export class Confirmations {
   remove(watchId: string): void {
     const { leases } = this.#parts;
     this.#plans.delete(watchId);
+    this.#reporters.delete(watchId);
     this.#takeRenewals({ watchId });
     if (this.#plans.size > 0) return;
     this.#cancelTimer();
@@ -158,7 +165,12 @@ export class Confirmations {
       const leaseIds = leases.map(({ leaseId }) => leaseId);
       if (leases.length > 0) this.#renewing = { watchId, sentAt, leases };
       for (const lease of leases) lease.sent();
-      link.socket.emit("watch:confirm", { watchId, ...(leaseIds.length > 0 && { leaseIds }) });
+      const report = this.#reporters.get(watchId)?.();
+      link.socket.emit("watch:confirm", {
+        watchId,
+        ...(leaseIds.length > 0 && { leaseIds }),
+        ...(report && { report }),
+      });
     }
   }
 

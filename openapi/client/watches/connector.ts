@@ -8,7 +8,11 @@ import type { Transport } from "../connection/transport.ts";
 import { err, ok, type Result } from "../result.ts";
 import { type SessionOptions, WatchSession } from "./session.ts";
 
-export type ConnectError = LinkFailure & Pick<Link, "endpoint" | "authorization">;
+export type ConnectError = LinkFailure &
+  Pick<Link, "endpoint" | "authorization"> & {
+    /** Nothing was dialed, because of a backoff. The failure is that of an earlier dial. */
+    readonly isEarlier: boolean;
+  };
 
 /**
  * Starts a session on the current endpoint, or on one that responds sooner. With `only`, it takes
@@ -52,8 +56,9 @@ export async function connect(
       } else break;
     }
     const failure = socket?.failure ?? health.dialsOf(endpoint).dialFailure;
-    const used = (stream ?? socket)?.authorization;
-    return err({ ...bothFailures(failure, stream?.failure), endpoint, authorization: used });
+    const used = stream ?? socket;
+    const attempt = { endpoint, authorization: used?.authorization, isEarlier: used === undefined };
+    return err({ ...bothFailures(failure, stream?.failure), ...attempt });
   } finally {
     if (stream !== chosen) stream?.close();
   }

@@ -44,6 +44,8 @@ export class WatchCursor {
   #from: WatchStart;
   /** Everything up to this revision was yielded. Undefined before the first message. */
   #revision: number | undefined;
+  /** The revision of the last snapshot or change. Undefined until there is one. */
+  #changedAt: number | undefined;
   #synced = false;
   #parts: wire.WatchSnapshot[] = [];
   /** The events of a revision whose last fragment has not arrived. */
@@ -70,10 +72,17 @@ export class WatchCursor {
     return this.#from === "snapshot" && !this.#synced;
   }
 
+  /** A consumer that has handled `revision` and no later item has everything up to the result. */
+  extend(revision: number): number {
+    const isCaughtUp = this.#changedAt !== undefined && revision >= this.#changedAt;
+    return isCaughtUp ? Math.max(revision, this.#revision ?? 0) : revision;
+  }
+
   /** Drops all progress and starts over with a snapshot. */
   restart(): void {
     this.#from = "snapshot";
     this.#revision = undefined;
+    this.#changedAt = undefined;
     this.#synced = false;
   }
 
@@ -93,6 +102,7 @@ export class WatchCursor {
     const synced = { kind: "synced", revision } as const;
     this.#advance(revision);
     if (this.#from !== "snapshot") return [synced];
+    this.#changedAt = revision;
     const parts = this.#parts;
     this.#parts = [];
     const snapshot: SnapshotItem = {
@@ -114,6 +124,7 @@ export class WatchCursor {
       if (more === true) continue;
       if (this.#revision !== undefined && revision <= this.#revision) continue;
       this.#revision = revision;
+      this.#changedAt = revision;
       items.push({ kind: "events", revision, wallTimeMs, events: events.map(decodeEvent) });
     }
     return items;

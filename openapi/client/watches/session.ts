@@ -6,6 +6,7 @@ import { wireTimeoutMs } from "../connection/retries.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { Clock } from "../environment.ts";
 import { type Confirmations, confirmationsOf } from "./confirmations.ts";
+import type { Reporter, Seen } from "./reports.ts";
 
 /** A message that advances a watch. */
 export type Delivery =
@@ -25,7 +26,9 @@ export type Ending =
   | ({ readonly kind: "disconnected" } & Pick<LinkFailure, "detail" | "cause">);
 
 /** `currentUntilMs` is set on a heartbeat or a confirmation. */
-type Queued = (Delivery | Ending) & { readonly currentUntilMs?: number | undefined };
+type Queued = (Delivery | Ending | { readonly kind: "asked" }) & {
+  readonly currentUntilMs?: number | undefined;
+};
 
 export type SessionOptions = {
   readonly transport: Transport;
@@ -36,6 +39,8 @@ export type SessionOptions = {
   readonly silentMsMax: () => number;
   /** Called when `isCurrent` becomes false. */
   readonly onLapse: () => void;
+  /** Undefined if the consumer does not report. */
+  readonly reporter: Reporter | undefined;
 };
 
 /**
@@ -51,6 +56,9 @@ export class WatchSession {
   readonly #confirmations: Confirmations | undefined;
   readonly #hasHeartbeats: boolean;
   readonly #openedAtMs: number;
+  /** Undefined unless the node takes reports, and the consumer makes them. */
+  readonly #reporter: Reporter | undefined;
+  #reported: Seen | undefined;
   /** The node sends at most `limits.unackedMax` unacknowledged messages with changes. */
   readonly #queue: Queued[] = [];
   #phase: "opening" | "catchingUp" | "synced" | "closed" = "opening";
@@ -63,6 +71,7 @@ export class WatchSession {
   #currentUntilMs: number | undefined;
   #cancelLapse = () => {};
   #unlink = () => {};
+  #stopReporting = () => {};
 
   /** Requests the watch on an open link. */
   constructor(link: Link, options: SessionOptions) {
@@ -72,9 +81,11 @@ export class WatchSession {
     this.#confirmations = confirmationsOf(link, options.transport);
     this.#hasHeartbeats = !this.#confirmations && link.hello?.limits.heartbeatMs !== undefined;
     this.#openedAtMs = this.#clock.monotonicMs();
+    this.#reporter = link.hello?.reports === true ? options.reporter : undefined;
     this.#watchId = link.addWatch({
       isOwed: () => this.#isOwed(),
       receive: (message) => this.#receive(message),
+      onAsked: () => this.#push({ kind: "asked" }),
       onLinkChange: () => this.#leaveIfGone(),
     });
     this.#unlink = onAbort(options.signal, () =>
@@ -99,6 +110,11 @@ export class WatchSession {
     for (;;) {
       const message = this.#queue.shift();
       if (message?.currentUntilMs !== undefined) this.#setCurrentUntil(message.currentUntilMs);
+      // The consumer has handled the changes that came before the node's request.
+      if (message?.kind === "asked") {
+        this.#answer();
+        continue;
+      }
       if (message !== undefined) return message;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
@@ -126,6 +142,7 @@ export class WatchSession {
     if (this.isClosed) return;
     this.#phase = "closed";
     this.#push(ending);
+    this.#stopReporting();
     this.#confirmations?.remove(this.#watchId);
     this.link.removeWatch(this.#watchId);
   }
@@ -154,6 +171,7 @@ export class WatchSession {
       ...request,
       ...(this.#confirmations && { confirm: true }),
       ...(this.#hasHeartbeats && { heartbeat: true }),
+      ...(this.#reporter && { reports: true }),
       timeoutMs: wireTimeoutMs(attemptTimeoutMs),
     };
     link.socket.emit("watch:open", message, (ack) => {
@@ -163,7 +181,27 @@ export class WatchSession {
       if (this.#phase === "opening") this.#phase = "catchingUp";
       this.#push({ kind: "opened", startRevision: ack.startRevision });
       this.#confirmations?.plan(watchId, undefined);
+      if (this.#reporter === undefined) return;
+      this.#confirmations?.carryReports(watchId, () => this.#newReport());
+      // The node does not ask a watch that it takes for current.
+      this.#stopReporting = this.#reporter.onOutdated(() => this.#push({ kind: "asked" }));
     });
+  }
+
+  /** Returns undefined if the node already knows what the program sees. */
+  #newReport(): wire.WatchReport | undefined {
+    const seen = this.#reporter?.seen();
+    if (seen === undefined || seen === this.#reported) return undefined;
+    this.#reported = seen;
+    return this.#reporter?.reportOf(seen);
+  }
+
+  /** The node does not ask again until it has an answer, so there always is one. */
+  #answer(): void {
+    if (this.isClosed) return;
+    this.#reported = undefined;
+    const report = this.#newReport() ?? { revision: 0 };
+    this.link.socket.emit("watch:report", { watchId: this.#watchId, report });
   }
 
   #receive({ name, body }: WatchMessage): void {

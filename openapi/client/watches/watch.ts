@@ -1,6 +1,7 @@
 import type * as wire from "../../generated/types.ts";
 import { Listeners } from "../base/listeners.ts";
 import { linkedController, onAbort, pause } from "../base/signals.ts";
+import { concernsOneNode } from "../connection/endpoint-errors.ts";
 import { type Evidence, isOpen, silentMs } from "../connection/health.ts";
 import { findUnreadable } from "../connection/json.ts";
 import type { Link } from "../connection/link.ts";
@@ -9,6 +10,7 @@ import { reportRetry } from "../hooks.ts";
 import { connect } from "./connector.ts";
 import { type CursorItem, WatchCursor, type WatchStart } from "./cursor.ts";
 import { Outage } from "./outage.ts";
+import { betweenNodesOf, failedConfigsOf, type Reporter, type Seen, toReport } from "./reports.ts";
 import type { Delivery, Ending, SessionOptions, WatchSession } from "./session.ts";
 
 /** Options of `client.watch`. */
@@ -44,6 +46,13 @@ export type WatchOptions = {
    */
   readonly onStatus?: (state: "live" | "away") => void;
   readonly signal?: AbortSignal;
+  /**
+   * Returns what the program sees, for the list of clients, or undefined before its first values. It
+   * returns the same object until that changes.
+   *
+   * @internal
+   */
+  readonly reportOf?: () => Seen | undefined;
 };
 
 /** Options of `elections.observe` and `groups.observe`. */
@@ -167,6 +176,8 @@ type AttemptEnd = Pick<Link, "endpoint" | "authorization"> & {
   readonly ending: Exclude<Ending, { readonly kind: "replaced" }>;
   /** Undefined if no session began. */
   readonly link?: Link;
+  /** See `ConnectError`. */
+  readonly isEarlier?: boolean;
 };
 
 /** What a node's error says about that node. Others are no reason to move the client elsewhere. */
@@ -178,6 +189,10 @@ const evidence: Readonly<Partial<Record<WatchFailure["code"], Evidence>>> = {
   future_revision: "busy",
   store_changed: "busy",
 };
+
+function evidenceOf(error: wire.WatchError): Evidence | undefined {
+  return concernsOneNode(error) ? "rejected" : evidence[error.code];
+}
 
 const closedByCaller = { kind: "disconnected", detail: "closed" } as const;
 
@@ -213,6 +228,8 @@ class WatchRunner {
   #silences = 0;
   /** Consecutive sessions whose token was rejected before they made progress. */
   #tokensRejected = 0;
+  /** Since the watch last ran: one endpoint's own error, and the endpoints that then failed it too. */
+  #unusable: { readonly error: WatchFailure; readonly endpoints: Set<string> } | undefined;
 
   constructor(
     transport: Transport,
@@ -240,7 +257,14 @@ class WatchRunner {
     const { clock } = settings.environment;
     const request = () => this.#request();
     const onLapse = () => this.#setState("away");
-    const options = { transport, signal, request, onLapse, silentMsMax: () => this.#silentMsMax() };
+    const options = {
+      transport,
+      signal,
+      request,
+      onLapse,
+      silentMsMax: () => this.#silentMsMax(),
+      reporter: this.#reporter(),
+    };
     const watcher = {
       isAtHome: () => this.#isAtHome(),
       // The caller's `openSocket` may throw, which must not end the open session.
@@ -251,12 +275,15 @@ class WatchRunner {
     };
     // The consumer of a closed watch may never call again, so the signal does the cleanup.
     onAbort(signal, connection.addWatcher(watcher));
+    onAbort(signal, () => betweenNodesOf(connection).delete(this));
     try {
       while (!signal.aborted) {
         this.#failures += 1;
         const beganAtMs = clock.monotonicMs();
+        this.#noteBetweenNodes();
         const end = yield* this.#attempt(options);
         if (signal.aborted) return;
+        this.#noteBetweenNodes();
 
         const { endpoint } = end;
         const step = this.#nextStep(end);
@@ -288,6 +315,30 @@ class WatchRunner {
     }
   }
 
+  #noteBetweenNodes(): void {
+    if (this.#options.reportOf !== undefined) betweenNodesOf(this.#transport.connection).add(this);
+  }
+
+  #reporter(): Reporter | undefined {
+    const { reportOf } = this.#options;
+    if (reportOf === undefined) return undefined;
+    const failed = failedConfigsOf(this.#transport.connection);
+    return {
+      seen: () => {
+        if (betweenNodesOf(this.#transport.connection).size > 0) return undefined;
+        // The revisions of an earlier store say nothing about this one.
+        const seen = reportOf();
+        return seen?.storeId === this.storeId ? seen : undefined;
+      },
+      // A resumed watch starts after the cursor, and its node knows of no earlier change.
+      reportOf: (seen) => ({
+        ...toReport(seen, this.#cursor.extend(seen.revision)),
+        ...(failed.hasAny && { uncertain: true }),
+      }),
+      onOutdated: (report) => failed.onChange(report),
+    };
+  }
+
   /** Warns only if the program has no other way to learn that the watch delivers nothing. */
   #warnOfOutage(detail: string): void {
     const { hooks, environment } = this.#transport.settings;
@@ -300,7 +351,7 @@ class WatchRunner {
     const isSilent = ending.kind === "disconnected" && ending.cause === "timeout";
     if (isSilent && link !== undefined) this.#silences += 1;
     const lost = isSilent ? "timedOut" : "broken";
-    const kind = ending.kind === "disconnected" ? lost : evidence[ending.error.code];
+    const kind = ending.kind === "disconnected" ? lost : evidenceOf(ending.error);
     if (kind !== undefined) this.#transport.connection.observe({ kind, path: { endpoint, link } });
   }
 
@@ -366,9 +417,11 @@ class WatchRunner {
         if (kind === "replaced" || kind === "rejected" || kind === "disconnected") return message;
         this.#failures = 0;
         this.#tokensRejected = 0;
+        this.#unusable = undefined;
         this.#futureSinceMs = undefined;
         if (kind === "progress" && session.isCurrent) this.#silences = 0;
         if (kind === "opened") {
+          betweenNodesOf(this.#transport.connection).delete(this);
           const path = { endpoint: session.link.endpoint, link: session.link };
           this.#transport.connection.observe({ kind: "served", path });
         }
@@ -454,9 +507,25 @@ class WatchRunner {
     }
   }
 
-  #nextStep({ ending, endpoint, authorization: used }: AttemptEnd): NextStep {
-    if (ending.kind === "disconnected") return { next: "retry", detail: ending.detail };
+  /** Skips an endpoint after another one's own error. Fails with that error once none is left. */
+  #skip(endpoint: string, detail: string): NextStep {
+    const unusable = this.#unusable;
+    unusable?.endpoints.add(endpoint);
+    const isLast = this.#transport.settings.endpoints.every((url) => unusable?.endpoints.has(url));
+    return unusable && isLast ? { next: "fail", error: unusable.error } : { next: "retry", detail };
+  }
+
+  #nextStep({ ending, endpoint, authorization: used, isEarlier }: AttemptEnd): NextStep {
+    if (ending.kind === "disconnected") {
+      const { cause, detail } = ending;
+      const isDown = cause !== undefined && cause !== "busy" && !isEarlier;
+      return isDown ? this.#skip(endpoint, detail) : { next: "retry", detail };
+    }
     const { watchId: _, ...error } = ending.error;
+    if (concernsOneNode(error)) {
+      this.#unusable = { error, endpoints: this.#unusable?.endpoints ?? new Set() };
+      return this.#skip(endpoint, `${endpoint}: ${error.detail}`);
+    }
     switch (error.code) {
       case "slow_consumer":
       case "shutting_down":

@@ -12,6 +12,7 @@ import { compareKeys } from "../../machine/state/tables.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
+import type { KeyReports } from "./key-reports.ts";
 
 export type LiveKeys = ReadonlyMap<string, ConfigEntry>;
 type Targets = NonNullable<WatchOptions["targets"]>;
@@ -28,12 +29,14 @@ export async function* liveKeys(
     readonly firstMsMax: number;
     readonly signal: AbortSignal;
     readonly resolve?: boolean | undefined;
+    /** The caller tells it which keys its program has. Without it, the watch reports nothing. */
+    readonly reports: KeyReports | undefined;
   },
 ): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
-  const { firstMsMax, signal, resolve, targets } = options;
+  const { firstMsMax, signal, resolve, targets, reports } = options;
   if (resolve === true) return yield* resolvedKeys(client, targets, options);
-  const guarded = createGuard(targets);
-  const watch = client.watch({ targets, signal, resync: true, onStatus: noticeWatchStatus });
+  const guarded = createGuard(targets, reports);
+  const watch = client.watch({ targets, signal, ...watchOptionsOf(reports) });
   let current: Map<string, ConfigEntry> | undefined;
   const limit = new TimeLimit(firstMsMax, watch.close);
   try {
@@ -42,7 +45,7 @@ export async function* liveKeys(
       if (item.kind === "snapshot") {
         limit.cancel();
         current = new Map(item.config.map((entry) => [entry.key, entry]));
-        yield { ok: true, value: guarded(watch.storeId(), current) };
+        yield { ok: true, value: guarded(watch.storeId(), item.revision, current) };
       }
       if (item.kind !== "events" || current === undefined) continue;
       current = new Map(current);
@@ -50,12 +53,20 @@ export async function* liveKeys(
         if (event.kind === "configPut") current.set(event.key, event);
         if (event.kind === "configDeleted") current.delete(event.key);
       }
-      yield { ok: true, value: guarded(watch.storeId(), current) };
+      yield { ok: true, value: guarded(watch.storeId(), item.revision, current) };
     }
   } finally {
     limit.cancel();
   }
   if (current === undefined && !signal.aborted) yield notCurrent(firstMsMax, watch);
+}
+
+function watchOptionsOf(reports: KeyReports | undefined): WatchOptions {
+  return {
+    resync: true,
+    onStatus: noticeWatchStatus,
+    ...(reports && { reportOf: () => reports.seen }),
+  };
 }
 
 function notCurrent(waitedMs: number, watch: Watch | undefined): Result<never, Failure> {
@@ -67,19 +78,21 @@ function notCurrent(waitedMs: number, watch: Watch | undefined): Result<never, F
 /** Returns a function that adds the kept keys of an earlier store to the stored ones. */
 function createGuard(
   targets: Targets,
-): (storeId: string | undefined, stored: LiveKeys) => LiveKeys {
+  reports: KeyReports | undefined,
+): (storeId: string | undefined, revision: number, stored: LiveKeys) => LiveKeys {
   const names = targets.map(
     (target) => ("key" in target && target.key) || ("prefix" in target && target.prefix) || "",
   );
   const guard = new StoreGuard(names, (text) => say(`The cluster's ${text}.`));
   let last: LiveKeys = new Map();
-  return (storeId, stored) => {
+  return (storeId, revision, stored) => {
     const keys = guard.filter(storeId ?? "", { changes: [...stored], isWhole: true }, () => [
       ...last,
     ]);
     // A merged map must have the same order in a process that has just started.
     const sorted = keys.toSorted(([a], [b]) => compareKeys(a, b));
     last = new Map(sorted.flatMap(([key, entry]) => (entry === undefined ? [] : [[key, entry]])));
+    reports?.received(last, { storeId, revision, incomplete: guard.kept.size > 0 });
     return last;
   };
 }
@@ -91,19 +104,19 @@ function createGuard(
 async function* resolvedKeys(
   client: KeyholdClient,
   targets: Targets,
-  { firstMsMax, signal: stopped }: { readonly firstMsMax: number; readonly signal: AbortSignal },
+  { firstMsMax, signal: stopped, reports }: Omit<Parameters<typeof liveKeys>[1], "targets">,
 ): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
   const late = new AbortController();
   const limit = new TimeLimit(firstMsMax, () => late.abort());
   const signal = AbortSignal.any([stopped, late.signal]);
-  const guarded = createGuard(targets);
+  const guarded = createGuard(targets, reports);
   let isFirst = true;
   let watch: Watch | undefined;
   try {
     for await (const item of watchResolved({
       targets,
       open: (all) => {
-        watch = client.watch({ targets: all, signal, resync: true, onStatus: noticeWatchStatus });
+        watch = client.watch({ targets: all, signal, ...watchOptionsOf(reports) });
         return watch;
       },
       get: (key) => client.config.get(key, { signal }),
@@ -112,9 +125,13 @@ async function* resolvedKeys(
       if (item.kind !== "resolved") continue;
       limit.cancel();
       const detail = item.broken.values().next().value?.detail;
-      if (detail === undefined) yield { ok: true, value: guarded(item.storeId, item.entries) };
+      const { storeId, revision } = item;
+      if (detail === undefined) yield { ok: true, value: guarded(storeId, revision, item.entries) };
       else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
-      else say(`Ignoring changes until a reference is fixed: ${detail}.`);
+      else {
+        say(`Ignoring changes until a reference is fixed: ${detail}.`);
+        reports?.postponed({ storeId, revision }, item.broken.keys());
+      }
       isFirst = false;
     }
   } finally {

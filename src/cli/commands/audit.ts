@@ -2,6 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import type { AuditOptions, AuditRecord } from "../../../openapi/client/index.ts";
 import { err } from "../../base/result.ts";
+import { withTickAsDate } from "../../base/tick-text.ts";
 import {
   allItems,
   interruptSignal,
@@ -111,17 +112,16 @@ async function recordsAfter(
 
 /** Whether the details of the action are phrases, which a space would run together. */
 function hasPhrases(action: AuditRecord["action"]): boolean {
-  return /^(policy|schema|approval)/.test(action);
+  return /^(policy|schema|approval|job)/.test(action);
 }
 
-function cellsOf({ number, at, principal, action, target, about, address }: AuditRecord) {
-  return [
-    number,
-    at,
-    principal ?? "-",
-    action,
-    target,
-    about.join(hasPhrases(action) ? "; " : " "),
-    address ?? "-",
-  ];
+function detailsOf({ action, about }: AuditRecord): string {
+  // Scripts read a tick as a number, and the next column by its position.
+  const parts = process.stdout.isTTY ? withTickAsDate(action, about) : about;
+  return parts.join(hasPhrases(action) ? "; " : " ");
+}
+
+function cellsOf(record: AuditRecord) {
+  const { number, at, principal, action, target, address } = record;
+  return [number, at, principal ?? "-", action, target, detailsOf(record), address ?? "-"];
 }

@@ -256,7 +256,9 @@ export function defineLease(command: Command): void {
     .option("--owner <text>", "owner to show in listings")
     .addHelpText(
       "after",
-      examples('LEASE=$(keyhold lease grant --ttl 1m); keyhold put workers/1 up --lease "$LEASE"'),
+      examples(
+        'LEASE=$(keyhold lease grant --ttl 1m) && keyhold put workers/1 up --lease "$LEASE"',
+      ),
     )
     .action(
       onCluster<{ readonly ttl: number; readonly owner?: string }, []>(

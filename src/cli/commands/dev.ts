@@ -41,7 +41,7 @@ export function defineDev(command: Command): void {
     .addOption(
       new Option("--log-level <level>", "minimum level of the nodes' logs")
         .choices(options.logLevel.choices)
-        .default("info"),
+        .default("info", "info, but warn on a terminal until the cluster is ready"),
     )
     .addHelpText(
       "after",

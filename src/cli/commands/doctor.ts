@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { adminTokenFindings } from "../../isomorphic/doctor/admin-tokens.ts";
+import { clientFindings } from "../../isomorphic/doctor/clients.ts";
 import { type Finding, needsAction } from "../../isomorphic/doctor/finding.ts";
 import { findingsOf, waitingFinding } from "../../isomorphic/doctor/findings.ts";
 import { jobFindings } from "../../isomorphic/doctor/jobs.ts";
@@ -33,8 +34,9 @@ type Flags = S3Flags & {
 type Advice = Instructions & { readonly name: string; readonly left: readonly string[] };
 
 const description = `
-It checks the nodes, the backups, and the scheduled jobs and administrator tokens that you may read. A note needs action
-too, but does not change the exit code. In JSON, it has the level "ok" and "isNote".
+It checks the nodes and the backups. Of what you may read, it also checks the scheduled jobs, the values that clients
+reject, and the administrator tokens. A note needs action too, but does not change the exit code. In JSON, it has the
+level "ok" and "isNote".
 
 If nodes are missing or belong to different stores, it also prints what is left, the one procedure that applies, what
 that loses, and its commands. In JSON, this is the field "procedure" of the last finding. It changes nothing itself.`;
@@ -94,7 +96,8 @@ async function diagnose(session: Session<Flags>): Promise<Exit> {
   // These reads need a leader, and among several stores the client might read the wrong one.
   if (hasLeader && survey.stores.length === 1)
     findings.push(
-      ...(await jobFindings(client, (name) => commandLine("job show", [name]))),
+      ...(await jobFindings(client, (action, name) => commandLine(`job ${action}`, [name]))),
+      ...(await clientFindings(client, commandLine)),
       ...(await adminTokenFindings(client, Date.now())),
     );
   const location = flags.backups || (hasLeader ? undefined : process.env["KEYHOLD_BACKUP_TO"]);

@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { err, type Result } from "../../base/result.ts";
+import { KeyReports } from "../cluster/key-reports.ts";
 import {
   createMerge,
   type LayerFlags,
@@ -81,6 +82,9 @@ function onChange(text: string): OnChange {
   return found;
 }
 
+/** Variables that the program can be started with, and the keys that they are made of. */
+type Usable = { readonly keys: LiveKeys; readonly variables: Variables };
+
 type Supervision = {
   readonly prefixes: readonly string[];
   readonly merge: Merge;
@@ -88,6 +92,8 @@ type Supervision = {
   readonly flags: Flags;
   readonly relay: SignalRelay;
   readonly updates: Latest<Result<LiveKeys, Failure>>;
+  /** Undefined unless the program is restarted, which alone gives it new variables. */
+  readonly reports: KeyReports | undefined;
   /** Aborted after a stop request, and when the subcommand ends. */
   readonly signal: AbortSignal;
 };
@@ -102,8 +108,15 @@ async function run(
   const relay = new SignalRelay();
   const done = new AbortController();
   const signal = AbortSignal.any([relay.stopped, done.signal]);
+  const reports = flags.onChange === "restart" ? new KeyReports(flags) : undefined;
   const updates = new Latest(
-    liveKeys(client, { targets, firstMsMax: flags.timeout, signal, resolve: flags.resolve }),
+    liveKeys(client, {
+      targets,
+      firstMsMax: flags.timeout,
+      signal,
+      resolve: flags.resolve,
+      reports,
+    }),
   );
   try {
     const keys = await updates.next();
@@ -118,23 +131,24 @@ async function run(
         `Warning: there are no keys under ${prefixes.join(", ")}, so ${command[0]} gets no variables.`,
       );
     reportOrigins(flags, first.value.origins);
-    const supervision = { prefixes, merge, command, flags, relay, updates, signal };
-    return await supervise(supervision, first.value.variables);
+    const supervision = { prefixes, merge, command, flags, relay, updates, reports, signal };
+    return await supervise(supervision, { keys: keys.value, variables: first.value.variables });
   } finally {
     done.abort();
     relay.close();
   }
 }
 
-async function supervise(supervision: Supervision, first: Variables): Promise<number> {
-  const { prefixes, command, flags, relay } = supervision;
-  let program = new SupervisedProgram(command, { variables: first });
-  for (let variables = first; ; ) {
+async function supervise(supervision: Supervision, first: Usable): Promise<number> {
+  const { prefixes, command, flags, relay, reports } = supervision;
+  let program = new SupervisedProgram(command, { variables: first.variables });
+  for (let current = first; ; ) {
     relay.program = program;
+    reports?.used(current.keys);
     if (flags.onChange === "none") return program.ended;
-    const next = await Promise.race([program.ended, nextChange(supervision, variables)]);
+    const next = await Promise.race([program.ended, nextChange(supervision, current.variables)]);
     if (typeof next !== "object") return program.ended;
-    variables = next;
+    current = next;
     if (flags.onChange !== "restart") {
       program.signal(flags.onChange);
       continue;
@@ -143,8 +157,8 @@ async function supervise(supervision: Supervision, first: Variables): Promise<nu
     const code = await program.stop(flags.grace);
     if (relay.stopped.aborted) return code;
     const newer = supervision.updates.poll();
-    variables = (newer && usableVariables(supervision, newer)) ?? variables;
-    program = new SupervisedProgram(command, { variables });
+    current = (newer && usableVariables(supervision, newer)) ?? current;
+    program = new SupervisedProgram(command, { variables: current.variables });
   }
 }
 
@@ -155,8 +169,8 @@ async function supervise(supervision: Supervision, first: Variables): Promise<nu
 async function nextChange(
   supervision: Supervision,
   current: Variables,
-): Promise<Variables | undefined> {
-  const { updates, flags, signal } = supervision;
+): Promise<Usable | undefined> {
+  const { updates, flags, reports, signal } = supervision;
   for (let keys = await updates.next(); keys !== undefined; keys = await updates.next()) {
     for (let round = 0; round < settleRoundsMax; round++) {
       await delay(flags.settle, undefined, { signal }).catch(() => undefined);
@@ -165,17 +179,19 @@ async function nextChange(
       keys = newer;
     }
     if (signal.aborted) break;
-    const variables = usableVariables(supervision, keys);
-    if (variables !== undefined && !isDeepStrictEqual(variables, current)) return variables;
+    const usable = usableVariables(supervision, keys);
+    if (usable === undefined) continue;
+    if (!isDeepStrictEqual(usable.variables, current)) return usable;
+    reports?.used(usable.keys);
   }
   return undefined;
 }
 
 /** Returns the variables for `keys`, or prints why the program cannot have them. */
 function usableVariables(
-  { prefixes, merge, command, flags }: Supervision,
+  { prefixes, merge, command, flags, reports }: Supervision,
   keys: Result<LiveKeys, Failure>,
-): Variables | undefined {
+): Usable | undefined {
   if (!keys.ok)
     return void say(
       `No longer watching ${prefixes.join(", ")} for changes: ${keys.error.detail ?? keys.error.code}`,
@@ -186,7 +202,7 @@ function usableVariables(
       ? startBlocker(command, next.value.variables)
       : undefined;
   if (blocker !== undefined) next = err(blocker);
-  return next.ok
-    ? next.value.variables
-    : void say(`Ignoring a change under ${prefixes.join(", ")}: ${next.error}.`);
+  if (next.ok) return { keys: keys.value, variables: next.value.variables };
+  say(`Ignoring a change under ${prefixes.join(", ")}: ${next.error}.`);
+  return void reports?.rejected(keys.value);
 }

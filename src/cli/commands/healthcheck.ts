@@ -4,6 +4,7 @@ import { messageOf } from "../../base/assert.ts";
 import { urlHost } from "../../settings/discovery.ts";
 import { readSettings } from "../../settings/settings.ts";
 import { requestText } from "../../system/http-client.ts";
+import { environmentFrom } from "../node/environment-file.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { examples, fail } from "../terminal/messages.ts";
 
@@ -17,7 +18,10 @@ const loopbackOfWildcard = new Map([
 
 export function defineHealthcheck(command: Command): void {
   command
-    .option("--config <file>", "the node's settings file (KEYHOLD_CONFIG)")
+    .option(
+      "--config <file>",
+      "the node's settings file (KEYHOLD_CONFIG), or the environment file of its systemd unit",
+    )
     .addHelpText(
       "after",
       examples("keyhold healthcheck", "KEYHOLD_API_PORT=7002 keyhold healthcheck"),
@@ -31,11 +35,12 @@ export function defineHealthcheck(command: Command): void {
 }
 
 async function checkReady(configFile: string | undefined): Promise<void> {
+  const env = environmentFrom(configFile);
   // The node may have further settings as flags, so the ones here need not be consistent.
   const settings = readSettings({
     flags: {},
-    env: process.env,
-    configFile,
+    env: env ?? process.env,
+    configFile: env === undefined ? configFile : undefined,
     readText: (path) => readFileSync(path, "utf8"),
     readBytes: (path) => readFileSync(path),
   });

@@ -1,9 +1,8 @@
-import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Job } from "../../../openapi/client/index.ts";
 import { jobDefaults } from "../../../openapi/client/jobs/options.ts";
-import { defined } from "../../../openapi/client/options.ts";
-import { describeRun, outcomes, runMs, tickText } from "../../isomorphic/doctor/jobs.ts";
+import { tickText } from "../../base/tick-text.ts";
+import { describePause, outcomeText, runMs } from "../../isomorphic/doctor/jobs.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   type OnceFlags,
@@ -13,10 +12,20 @@ import {
 } from "../programs/scheduled.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, timeOption } from "../terminal/flag-values.ts";
-import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { examples, failWith, say } from "../terminal/messages.ts";
 import { type Block, paragraph } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { commandLine, formatDuration } from "../terminal/text.ts";
+import {
+  cancel,
+  pause,
+  type ReasonFlags,
+  resume,
+  retry,
+  type TickFlags,
+  trigger,
+  type WaitFlags,
+} from "./job-controls.ts";
 
 const cronHelp = "cron expression with five fields, or six with seconds first";
 
@@ -26,16 +35,28 @@ After SIGTERM, a run in progress has --drain to finish, and is then stopped and 
 
 const onceNotes = `
 For crontab and Kubernetes CronJobs. Give --cron the schedule that starts this command, so that all hosts agree on the
-tick. It exits with 0 only if the program succeeded, here or on another host, or if another host is running this tick.
-Otherwise: the program's exit code, 124 at the time limit, 75 if it was interrupted, and 11 if it did not run.
-It warns if it is called far from any tick, as when --time-zone is not that of the crontab.`;
+tick. It exits with 0 only if the program succeeded, here or on another host, if another host is running this tick,
+or if the job is paused. Otherwise: the program's exit code, 124 at the time limit, 75 if it was interrupted or
+cancelled, and 11 if it did not run. It warns if the job is paused, and if it is called far from any tick, as when
+--time-zone is not that of the crontab.`;
 
-const retryNotes = `
+const requestNotes = `
 The cluster runs no program itself. A running \`keyhold job run\` or \`jobs.schedule\` starts the run within ten seconds. If
 none does within --wait, this command exits with 11, and the request waits for a scheduler or the next \`keyhold job once\`.
 Exit code 0 means that the run has started, not that it has succeeded.`;
 
-const retryPollMs = 250;
+const triggerNotes = `
+Runs never overlap, so ticks wait for a triggered run. A \`keyhold job once\` whose --wait ends first misses its tick.
+If a triggered run is interrupted, as by a deploy, it starts again only if you retry it.`;
+
+const pauseNotes = `
+A run in progress continues; \`keyhold job cancel\` ends it. The ticks of a pause never run, do not count as missed, and
+fire no alert. A retry, and the rerun of an interrupted run, wait for \`keyhold job resume\`.`;
+
+const cancelNotes = `
+The tick does not start again unless you retry it. Later ticks do start, so pause the job first to stop it altogether.
+The lock is freed at once, and the run's guarded writes fail. By its next renewal, \`keyhold job\` kills its program, and
+the SDK aborts the run's signal. JavaScript that ignores the signal keeps running.`;
 
 export function defineJob(command: Command): void {
   withRunnerFlags(
@@ -87,24 +108,70 @@ export function defineJob(command: Command): void {
     .argument("<name>", "job name")
     .addHelpText("after", examples("keyhold job show reports/nightly"))
     .action(onCluster<object, [string]>(show));
-  withClusterFlags(command.command("retry"), "table")
-    .description("have a scheduler repeat a run that failed, timed out or was interrupted")
-    .argument("<name>", "job name")
-    .addOption(tickOption("the tick to repeat, as `job show` prints it (default: the newest)"))
-    .addOption(
-      timeOption(
-        "--wait <time>",
-        "how long to wait for the run to start; 0s only requests it",
-        "15s",
-      ),
-    )
-    .addHelpText("after", `${retryNotes}\n${examples("keyhold job retry reports/nightly")}`)
-    .action(onCluster<RetryFlags, [string]>(retry));
+  defineControls(command);
   withClusterFlags(command.command("rm"), "table")
     .description("delete a job's record, so that it forgets its ticks; stop its schedulers first")
     .argument("<name>", "job name")
     .addHelpText("after", examples("keyhold job rm reports/nightly"))
     .action(onCluster<object, [string]>(remove));
+}
+
+function defineControls(command: Command): void {
+  const control = (name: string, description: string) =>
+    withClusterFlags(command.command(name), "table")
+      .description(description)
+      .argument("<name>", "job name");
+  const reasonOption = (use: string) => new Option("-r, --reason <text>", `reason to ${use}`);
+  const byOption = () =>
+    new Option(
+      "--by <text>",
+      "name to show (default: your user name); with authentication, your principal is used instead",
+    );
+  const waitOption = () =>
+    timeOption(
+      "--wait <time>",
+      "how long to wait for the run to start; 0s only requests it",
+      "15s",
+    );
+
+  control("pause", "skip a job's ticks until it is resumed")
+    .addOption(reasonOption("show with the job and record in the audit log"))
+    .addOption(byOption())
+    .addHelpText(
+      "after",
+      `${pauseNotes}\n${examples("keyhold job pause reports/nightly --reason 'the database is being moved'")}`,
+    )
+    .action(onCluster<ReasonFlags, [string]>(pause));
+  control("resume", "end a pause, so that the job runs again from its next tick")
+    .addOption(reasonOption("record in the audit log"))
+    .addHelpText("after", examples("keyhold job resume reports/nightly"))
+    .action(onCluster<ReasonFlags, [string]>(resume));
+  control("cancel", "end the run in progress, and withdraw a trigger or a retry that waits")
+    .addOption(reasonOption("tell the runner and record in the audit log"))
+    .addOption(byOption())
+    .addOption(tickOption("cancel only this tick, as `job show` prints it"))
+    .addHelpText(
+      "after",
+      `${cancelNotes}\n${examples("keyhold job cancel reports/nightly --reason 'it reads the wrong table'")}`,
+    )
+    .action(onCluster<ReasonFlags & TickFlags, [string]>(cancel));
+  control("trigger", "have a scheduler run a job once now, even if it is paused")
+    .addOption(reasonOption("record in the audit log"))
+    .addOption(byOption())
+    .addOption(waitOption())
+    .addHelpText(
+      "after",
+      `${requestNotes}\n${triggerNotes}\n${examples("keyhold job trigger reports/nightly")}`,
+    )
+    .action(onCluster<ReasonFlags & WaitFlags, [string]>(trigger));
+  control(
+    "retry",
+    "have a scheduler repeat a run that failed, timed out, or was interrupted or cancelled",
+  )
+    .addOption(tickOption("the tick to repeat, as `job show` prints it (default: the newest)"))
+    .addOption(waitOption())
+    .addHelpText("after", `${requestNotes}\n${examples("keyhold job retry reports/nightly")}`)
+    .action(onCluster<TickFlags & WaitFlags, [string]>(retry));
 }
 
 function withRunnerFlags(command: Command): Command {
@@ -163,26 +230,42 @@ async function list({ client, print }: Session<object>, prefix: string): Promise
     data: items,
     items,
     raw: items.map(({ name }) => name).join("\n"),
-    human: {
-      headers: [
-        "JOB",
-        column.state("HEALTH"),
-        column.shortened("SCHEDULE", "below"),
-        column.age("LAST TICK"),
-        column.state("OUTCOME", "omit"),
-        column.age("NEXT TICK"),
-      ],
-      rows: items.map(({ name, health, schedule, runs: [last] }) => [
-        name,
-        health,
-        schedule && `${schedule.cron} (${schedule.timeZone})`,
-        last ? tickText(last.tick) : null,
-        last ? outcomes[last.outcome] : null,
-        schedule && tickText(schedule.nextTick),
-      ]),
-    },
+    human: items.length === 0 ? [] : listOf(items),
   });
   return "ok";
+}
+
+/**
+ * A terminal shows the pauses below the table, which has no space for them. A pipe gets one line for
+ * each job, and the words for its health that scripts know, so a pause is a last column there.
+ */
+function listOf(jobs: readonly Job[]): readonly Block[] {
+  const { isTTY } = process.stdout;
+  const pauses = jobs.flatMap(({ name, paused }) =>
+    paused ? paragraph(`${name} was paused ${describePause(paused)}`, "- ") : [],
+  );
+  const hasColumn = pauses.length > 0 && !isTTY;
+  const table = {
+    headers: [
+      "JOB",
+      column.state("HEALTH"),
+      column.shortened("SCHEDULE", "below"),
+      column.age("LAST TICK"),
+      column.state("OUTCOME", "omit"),
+      column.age("NEXT TICK"),
+      ...(hasColumn ? ["PAUSED"] : []),
+    ],
+    rows: jobs.map(({ name, health, schedule, paused, runs: [last] }) => [
+      name,
+      paused && health === "ok" && isTTY ? "paused" : health,
+      schedule && `${schedule.cron} (${schedule.timeZone})`,
+      last ? tickText(last.tick) : null,
+      last ? outcomeText(last) : null,
+      schedule && !paused ? tickText(schedule.nextTick) : null,
+      ...(hasColumn ? [paused ? describePause(paused) : null] : []),
+    ]),
+  };
+  return pauses.length > 0 && isTTY ? [table, "", ...pauses] : [table];
 }
 
 async function show({ client, print }: Session<object>, name: string): Promise<Exit> {
@@ -193,16 +276,15 @@ async function show({ client, print }: Session<object>, name: string): Promise<E
 }
 
 function linesOf(job: Job): readonly Block[] {
-  const { name, health, healthDetail, schedule, missed, retry, legacyKey, runs } = job;
+  const { name, health, healthDetail, schedule, missed, paused, retry, legacyKey, runs } = job;
   const facts = {
     Job: name,
+    Paused: paused ? describePause(paused) : null,
     Health: healthDetail === null ? health : `${health}. ${healthDetail}`,
     Schedule: schedule && `${schedule.cron} (${schedule.timeZone})`,
-    "Next tick": schedule && tickText(schedule.nextTick),
+    "Next tick": schedule && !paused ? tickText(schedule.nextTick) : null,
     "Missed ticks": missed === 0 ? null : String(missed),
-    Retry:
-      retry &&
-      `tick ${tickText(retry.tick)} waits for a scheduler, requested at ${retry.requestedAt}${retry.by === null ? "" : ` by ${retry.by}`}`,
+    [retry?.triggered ? "Trigger" : "Retry"]: retry && requestText(retry, job),
     "Old record":
       legacyKey && `${legacyKey}; delete this key when nothing uses lock run or locks.once for it`,
   };
@@ -221,7 +303,7 @@ function linesOf(job: Job): readonly Block[] {
       return [
         tickText(run.tick),
         run.attempt,
-        outcomes[run.outcome],
+        `${outcomeText(run)}${run.triggered ? " (triggered)" : ""}`,
         run.startedAt.replace(/\.\d+Z$/, "Z"),
         tookMs === undefined ? null : formatDuration(tookMs),
         run.owner,
@@ -239,58 +321,13 @@ function linesOf(job: Job): readonly Block[] {
   ];
 }
 
-type RetryFlags = { readonly tick?: number; readonly wait: number };
-
-async function retry({ client, flags, print }: Session<RetryFlags>, name: string): Promise<Exit> {
-  const requested = await client.jobs.retry(name, defined({ tick: flags.tick }));
-  if (!requested.ok) return failWith(name, requested.error);
-  const { tick } = requested.value;
-  const report = (run: Job["runs"][number] | null, human: string) =>
-    print({ data: { name, tick, run }, raw: String(tick), human });
-  const pending = `requested a retry of tick ${tickText(tick)} of ${name}`;
-  const byHand = `${commandLine("job once", [name], ["--tick", tickText(tick)])} -- PROGRAM`;
-  if (flags.wait === 0) {
-    await report(null, pending);
-    say(
-      `It starts when a scheduler or the next one-shot call of this job finds it. To run it now: ${byHand}`,
-    );
-    return "ok";
-  }
-
-  if (process.stderr.isTTY) say("Waiting for a scheduler to start the run.");
-  const deadline = performance.now() + flags.wait;
-  for (;;) {
-    const read = await client.jobs.get(name);
-    if (!read.ok) return failWith(`${pending}, but cannot check that it started`, read.error);
-    const { retry, runs } = read.value;
-    if (retry?.tick !== tick) {
-      const run = runs.find((one) => one.tick === tick);
-      if (retry !== null || run === undefined)
-        return fail("conflict", `${name}: another request or run has replaced this retry`);
-      await report(run, startedLine(name, run));
-      return "ok";
-    }
-    if (performance.now() >= deadline) {
-      await report(null, pending);
-      const running = runs.find(({ outcome }) => outcome === "running");
-      const cause = running ? describeRun(running) : "no scheduler has taken it";
-      return fail(
-        "notRun",
-        `the retry has not started after ${formatDuration(flags.wait)}: ${cause}. It stays requested, for a scheduler or the next one-shot call of this job. To run it now: ${byHand}`,
-      );
-    }
-    await delay(retryPollMs);
-  }
-}
-
-function startedLine(name: string, run: Job["runs"][number]): string {
-  const { attempt, tick, owner, outcome, error } = run;
-  const where = owner === null ? "" : ` on ${owner}`;
-  const state =
-    outcome === "running"
-      ? `It is still running. For its outcome: ${commandLine("job show", [name])}`
-      : `Its outcome: ${outcomes[outcome]}${error === null ? "" : ` (${error})`}`;
-  return `started attempt ${attempt} of ${name} for tick ${tickText(tick)}${where}. ${state}`;
+function requestText(
+  { tick, requestedAt, by, reason, triggered }: NonNullable<Job["retry"]>,
+  { paused }: Job,
+): string {
+  const awaited = paused && !triggered ? "the end of the pause" : "a scheduler";
+  const request = `requested at ${requestedAt}${by === null ? "" : ` by ${by}`}`;
+  return `tick ${tickText(tick)} waits for ${awaited}, ${request}${reason ? `: ${reason}` : ""}`;
 }
 
 async function remove({ client, print }: Session<object>, name: string): Promise<Exit> {

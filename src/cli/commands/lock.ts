@@ -1,14 +1,15 @@
 import { userInfo } from "node:os";
 import { type Command, Option } from "commander";
-import type { Lock } from "../../../openapi/client/index.ts";
+import type { Job, Lock } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { tickText } from "../../base/tick-text.ts";
 import { lacksFencedBreak } from "../../isomorphic/changes/fenced-break.ts";
 import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import type { LockRunFlags } from "../programs/lock-run.ts";
 import { duration, integer, lifetime, timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { column } from "../terminal/table.ts";
-import { type Cell, formatDuration } from "../terminal/text.ts";
+import { type Cell, commandLine, formatDuration } from "../terminal/text.ts";
 
 /** The flags that a scheduled job cannot use, because it needs one exclusive lock. */
 const sharing = ["also", "limit", "reentryKey"];
@@ -25,6 +26,12 @@ const scheduleNote = `
 --every, --tick and --rerun are deprecated: use \`keyhold job\`. They keep their record in the config key
 NAME/last-run, so a prune or a rollback can repeat a tick. They report a tick that no caller runs on standard error,
 but still exit with 0.`;
+
+/** A gateway may pass on only the routes of locks. */
+const hintTimeoutMs = 2_000;
+
+const breakNote = `
+If the holder is a job's scheduled run, its tick starts again. To stop a run, use \`keyhold job cancel\`.`;
 
 export function defineLock(command: Command): void {
   withClusterFlags(command.command("run"))
@@ -124,7 +131,14 @@ function defineLs(command: Command): void {
           items,
           raw: items.map(({ name }) => name).join("\n"),
           human: {
-            headers: ["LOCK", column.shortened("HOLDER"), "FENCE", "EXPIRES IN", "WAITING"],
+            headers: [
+              "LOCK",
+              column.shortened("HOLDER"),
+              "FENCE",
+              "EXPIRES IN",
+              "WAITING",
+              "HELD FOR",
+            ],
             rows: items.flatMap(rowsOf),
           },
         });
@@ -151,14 +165,16 @@ function defineShow(command: Command): void {
           holder.leaseId,
           holder.fence,
           formatDuration(holder.remainingMs),
+          heldFor(holder.grantedAt),
         ]);
         if (delayMs !== undefined)
-          held.push(["lock-delay", null, null, null, formatDuration(delayMs)]);
+          held.push(["lock-delay", null, null, null, formatDuration(delayMs), null]);
         const waiting = queue.map((waiter, index) => [
           `waiter ${index + 1}`,
           waiter.owner ?? null,
           waiter.leaseId,
           waiter.ticket,
+          null,
           null,
         ]);
         if (queueLength > queue.length) say(`Waiters not shown: ${queueLength - queue.length}.`);
@@ -175,6 +191,7 @@ function defineShow(command: Command): void {
                     "LEASE",
                     "FENCE OR TICKET",
                     "EXPIRES IN",
+                    "HELD FOR",
                   ],
                   rows: [...held, ...waiting],
                 },
@@ -226,9 +243,9 @@ function defineBreak(command: Command): void {
     )
     .addHelpText(
       "after",
-      examples(
+      `${breakNote}\n${examples(
         "keyhold lock break reports/nightly --fence 44 --reason 'the host was decommissioned'",
-      ),
+      )}`,
     )
     .action(
       onCluster<{ readonly reason?: string; readonly fence?: number }, [string]>(
@@ -247,9 +264,12 @@ function defineBreak(command: Command): void {
             raw: String(fence),
             human: `force-released ${name} (fence ${fence})`,
           });
-          // Only a hint, so a failed read is ignored. A waiter that acquired the lock through this
+          // Only hints, so a failed read is ignored. A waiter that acquired the lock through this
           // break has a higher fence.
-          const read = await client.locks.inspect(name);
+          const [read, job] = await Promise.all([
+            client.locks.inspect(name),
+            client.jobs.get(name, { timeoutMs: hintTimeoutMs }),
+          ]);
           const others = read.ok
             ? read.value.holders.map((holder) => holder.fence).filter((other) => other < revision)
             : [];
@@ -257,25 +277,44 @@ function defineBreak(command: Command): void {
             say(
               `${name} is shared and still held with fence ${others.join(", ")}. Each break releases one holder.`,
             );
+          if (job.ok) warnOfRerun(job.value, fence);
           return "ok";
         },
       ),
     );
 }
 
+/** To a scheduler, a broken run looks like a crashed one. A triggered run is never made up. */
+function warnOfRerun({ name, runs, paused }: Job, fence: number): void {
+  const run = runs.find((one) => one.fence === fence);
+  if (run === undefined) return;
+  const tick = tickText(run.tick);
+  say(
+    run.triggered
+      ? `This interrupted a triggered run of the job ${name}, which does not start again. Unlike \`job cancel\`, a break makes the job count as failing. To repeat the run: ${commandLine("job retry", [name], ["--tick", tick])}`
+      : `This interrupted a run of the job ${name}. Tick ${tick} will start again${paused ? " after the pause" : ""}, unless the job has reruns turned off or has used them up. To stop it: ${commandLine("job cancel", [name])}`,
+  );
+}
+
 /** One row for each holder. */
 function rowsOf({ name, holders, queueLength, delayMs }: Lock): readonly (readonly Cell[])[] {
   if (holders.length > 0)
-    return holders.map(({ owner, leaseId, fence, remainingMs }) => [
+    return holders.map(({ owner, leaseId, fence, remainingMs, grantedAt }) => [
       name,
       owner ?? leaseId,
       fence,
       formatDuration(remainingMs),
       queueLength,
+      heldFor(grantedAt),
     ]);
   return [
     delayMs === undefined
-      ? [name, null, null, null, queueLength]
-      : [name, "(lock-delay)", null, formatDuration(delayMs), queueLength],
+      ? [name, null, null, null, queueLength, null]
+      : [name, "(lock-delay)", null, formatDuration(delayMs), queueLength, null],
   ];
+}
+
+/** The leader's clock may be ahead of this one. */
+function heldFor(grantedAt: string): string {
+  return formatDuration(Math.max(0, Date.now() - Date.parse(grantedAt)));
 }

@@ -1,7 +1,5 @@
-import { readFileSync, statSync } from "node:fs";
 import type { Command } from "commander";
 import { messageOf } from "../../base/assert.ts";
-import { isEnvironmentFile, parseEnvironmentFile } from "../node/environment-file.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { examples, fail, say } from "../terminal/messages.ts";
 
@@ -33,9 +31,8 @@ export function defineOkToStop(command: Command): void {
 }
 
 async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit> {
-  const { settingsOf } = await import("../node/settings.ts");
-  const env = path === undefined ? undefined : environmentFrom(path);
-  const loaded = env === undefined ? settingsOf({ config: path }) : settingsOf({}, env);
+  const { settingsOfService } = await import("../node/settings.ts");
+  const loaded = settingsOfService({ config: path });
   if (!loaded.ok) return fail("usage", loaded.error.message);
   const { discovery } = loaded.value;
   if (discovery === undefined)
@@ -101,22 +98,4 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
         `no ${shutdown ? "member" : "leader"} responds, or it runs an earlier release. See keyhold status`,
       );
   }
-}
-
-/**
- * This process's environment, overridden by a systemd environment file, because the service never
- * saw the variables of this shell. Undefined for any other file, also an unreadable one, which
- * `settingsOf` reports.
- */
-function environmentFrom(path: string): NodeJS.ProcessEnv | undefined {
-  let text: string;
-  try {
-    // A pipe can be read only once.
-    if (!statSync(path).isFile()) return undefined;
-    text = readFileSync(path, "utf8");
-  } catch {
-    return undefined;
-  }
-  if (!isEnvironmentFile(text)) return undefined;
-  return { ...process.env, KEYHOLD_CONFIG: undefined, ...parseEnvironmentFile(text) };
 }

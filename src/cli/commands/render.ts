@@ -9,6 +9,7 @@ import { messageOf } from "../../base/assert.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { decodeText, guessedEncodingWarning, utf8Of } from "../../isomorphic/formats/text.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
+import { KeyReports } from "../cluster/key-reports.ts";
 import { createMerge, type LayerFlags, reportOrigins, withLayerFlags } from "../cluster/layers.ts";
 import { liveKeys } from "../cluster/live-keys.ts";
 import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
@@ -86,12 +87,21 @@ async function keep(
   const targets =
     flags.layer?.map((prefix) => ({ kind: "config" as const, prefix })) ??
     keys.map((key) => ({ kind: "config" as const, key }));
+  const isOnce = flags.once === true || (flags.out ?? "-") === "-";
+  const reports = isOnce ? undefined : new KeyReports(flags);
   const updates = new Latest(
-    liveKeys(client, { targets, firstMsMax: flags.timeout, signal, resolve: flags.resolve }),
+    liveKeys(client, {
+      targets,
+      firstMsMax: flags.timeout,
+      signal,
+      resolve: flags.resolve,
+      reports,
+    }),
   );
   const merge = createMerge(flags.layer ?? [""], flags);
-  const isOnce = flags.once === true || (flags.out ?? "-") === "-";
   let isWritten = false;
+  /** The last run of the reload command. It does not run again for the same text. */
+  let reloaded: { readonly text: string; readonly isOk: boolean } | undefined;
   for (
     let live = await updates.next();
     live !== undefined && !signal.aborted;
@@ -106,11 +116,17 @@ async function keep(
     if (!text.ok) {
       if (!isWritten) return fail("notFound", `${path}, ${text.error}`);
       say(`Leaving ${flags.out} unchanged: ${path}, ${text.error}`);
+      reports?.rejected(live.value);
       continue;
     }
-    const exit = await publish(text.value, { flags, reload, signal });
-    if (exit === "cannotWrite" || isOnce) return exit;
+    const outcome = await publish(text.value, { flags, reload, signal });
+    if (outcome === "cannotWrite" || isOnce) return outcome === "notReloaded" ? "ok" : outcome;
     isWritten = true;
+    if (outcome !== "notReloaded") reloaded = { text: text.value, isOk: outcome === "ok" };
+    // Another process wrote this text, such as an earlier run, whose reload command may have failed.
+    if (reloaded?.text !== text.value) reports?.presumed(live.value);
+    else if (reloaded.isOk) reports?.used(live.value);
+    else reports?.rejected(live.value);
   }
   return isOnce ? fail("failed", `${path}: stopped by a signal before it was rendered`) : "ok";
 }
@@ -121,14 +137,22 @@ type Publishing = {
   readonly signal: AbortSignal;
 };
 
-/** Writes the output, and runs the reload command if it changed. Prints every failure. */
-async function publish(text: string, { flags, reload, signal }: Publishing): Promise<Exit> {
+/**
+ * Writes the output, and runs the reload command if it changed. Prints every failure. `notReloaded`:
+ * there is a reload command, but the file already had the text.
+ */
+async function publish(
+  text: string,
+  { flags, reload, signal }: Publishing,
+): Promise<Exit | "notReloaded"> {
   if (flags.out === undefined || flags.out === "-") {
     writeData(text);
     return "ok";
   }
   try {
-    if (!replaceFile(flags.out, text) || reload.length === 0) return "ok";
+    const hasChanged = replaceFile(flags.out, text);
+    if (reload.length === 0) return "ok";
+    if (!hasChanged) return "notReloaded";
   } catch (error) {
     return fail("cannotWrite", `cannot write ${flags.out}: ${messageOf(error)}`);
   }

@@ -46,7 +46,13 @@ export function defineConfig(command: Command): void {
   ] as const) {
     withNodeOptions(command.command(name))
       .description(description)
-      .addHelpText("after", examples(`keyhold config ${name} --config n1.yaml`))
+      .addHelpText(
+        "after",
+        examples(
+          `keyhold config ${name} --config n1.yaml`,
+          `keyhold config ${name} --config /etc/keyhold/keyhold.env`,
+        ),
+      )
       .action(async (flags: Record<string, unknown>) => {
         const { checkSettings, printSettings } = await import("../node/settings.ts");
         process.exitCode = await (name === "check" ? checkSettings(flags) : printSettings(flags));

@@ -1,4 +1,23 @@
 /** Reads the file that a systemd unit names in `EnvironmentFile=`. */
+import { readFileSync, statSync } from "node:fs";
+
+/**
+ * This process's environment, overridden by a systemd environment file, because the service never
+ * saw the variables of this shell. Undefined for any other file, also an unreadable one, which the
+ * loader of settings files reports.
+ */
+export function environmentFrom(path: unknown): NodeJS.ProcessEnv | undefined {
+  let text: string;
+  try {
+    // A pipe can be read only once.
+    if (typeof path !== "string" || !statSync(path).isFile()) return undefined;
+    text = readFileSync(path, "utf8");
+  } catch {
+    return undefined;
+  }
+  if (!isEnvironmentFile(text)) return undefined;
+  return { ...process.env, KEYHOLD_CONFIG: undefined, ...parseEnvironmentFile(text) };
+}
 
 /** Setting names in YAML, JSON and TOML files are never in upper case. */
 export function isEnvironmentFile(text: string): boolean {

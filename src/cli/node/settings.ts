@@ -8,6 +8,7 @@ import type { SettingsError } from "../../settings/settings.ts";
 import { loadSettings, type NodeSettings } from "../../settings/settings.ts";
 import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
+import { environmentFrom } from "./environment-file.ts";
 
 /** Loads a node's settings from the parsed flags, the environment and the settings file. */
 export function settingsOf(
@@ -26,6 +27,14 @@ export function settingsOf(
   });
 }
 
+/** Like `settingsOf`, for a command beside the node: `--config` may name its environment file. */
+export function settingsOfService(
+  flags: Record<string, unknown>,
+): Result<NodeSettings, SettingsError> {
+  const env = environmentFrom(flags["config"]);
+  return env === undefined ? settingsOf(flags) : settingsOf({ ...flags, config: undefined }, env);
+}
+
 /** A container's user may have neither HOME nor an entry in /etc/passwd. */
 function homeDirectory(): string | undefined {
   try {
@@ -37,7 +46,7 @@ function homeDirectory(): string | undefined {
 
 /** `keyhold config check`. Returns the exit code. */
 export async function checkSettings(flags: Record<string, unknown>): Promise<number> {
-  const settings = settingsOf(flags);
+  const settings = settingsOfService(flags);
   if (settings.ok) {
     writeLines([`ok: node ${settings.value.nodeId} ${planOf(settings.value)}`]);
     for (const warning of [
@@ -89,7 +98,7 @@ function planOf({ members, clusterName, join, discovery }: NodeSettings): string
 
 /** `keyhold config print`. Secrets are shown only as set or not set. Returns the exit code. */
 export async function printSettings(flags: Record<string, unknown>): Promise<number> {
-  const settings = settingsOf(flags);
+  const settings = settingsOfService(flags);
   if (!settings.ok) return checkSettings(flags);
   for (const name of Object.keys(options) as OptionName[]) {
     const value = settings.value[name];

@@ -191,11 +191,10 @@ async function runTick(
     // Also without a terminal, the SDK warns if no other caller runs the tick.
     if (!result.value.ran && !isQuiet) {
       const { reason, last } = result.value;
-      say(
-        reason === "locked"
-          ? `Skipped ${name}: another run holds the lock.`
-          : `Skipped ${name}: ${last?.owner} started tick ${last?.tick} at ${last?.startedAt}.`,
-      );
+      const taken = last
+        ? `${last.owner} started tick ${last.tick} at ${last.startedAt}`
+        : "the job of this name has the tick, or is paused";
+      say(`Skipped ${name}: ${reason === "locked" ? "another run holds the lock" : taken}.`);
     }
     return "ok";
   } catch (error) {

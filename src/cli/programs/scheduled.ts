@@ -8,7 +8,8 @@ import { lastErrorIn, withCause } from "../../../openapi/client/errors.ts";
 import type { Hold, JobContext, JobError, KeyholdClient } from "../../../openapi/client/index.ts";
 import { blockingAdvice } from "../../../openapi/client/jobs/runner.ts";
 import { defined, timeMsMax } from "../../../openapi/client/options.ts";
-import { describeRun, tickText } from "../../isomorphic/doctor/jobs.ts";
+import { tickText } from "../../base/tick-text.ts";
+import { describeRun } from "../../isomorphic/doctor/jobs.ts";
 import type { Session } from "../cluster/session.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
@@ -70,7 +71,8 @@ export async function runOnSchedule(
       { ...runner.options, cron, onError, onRun },
       (hold, run) => {
         const again = run.attempt === 1 ? "" : `, attempt ${run.attempt}`;
-        say(`${name}: starting tick ${tickText(run.tick)}${again}.`);
+        const kind = run.triggered ? "the triggered tick" : "tick";
+        say(`${name}: starting ${kind} ${tickText(run.tick)}${again}.`);
         return runner.run(hold, run);
       },
     );
@@ -165,6 +167,8 @@ class ProgramError extends Error {
         : `${file} exited with code ${exit}${signal === undefined ? "" : ` (${signal})`}`,
     );
     this.exit = exit;
+    // The SDK logs the stack of a failure, but the CLI's says nothing about the program.
+    this.stack = "";
   }
 }
 
@@ -208,7 +212,7 @@ class Runner {
   }
 
   /** Runs the program. Rejects unless it has done its work. */
-  async run(hold: Hold, { tick, attempt, signal }: JobContext): Promise<void> {
+  async run(hold: Hold, { tick, attempt, triggered, signal }: JobContext): Promise<void> {
     const { grace, ttl } = this.#flags;
     const stopProgram = () => {
       // `runHeld` stops a program whose lock is lost, and sooner.
@@ -218,7 +222,11 @@ class Runner {
     signal.throwIfAborted();
     signal.addEventListener("abort", stopProgram);
     const end = await runHeld(hold, this.#command, {
-      variables: { KEYHOLD_TICK: String(tick), KEYHOLD_ATTEMPT: String(attempt) },
+      variables: {
+        KEYHOLD_TICK: String(tick),
+        KEYHOLD_ATTEMPT: String(attempt),
+        ...(triggered && { KEYHOLD_TRIGGERED: "1" }),
+      },
       graceMs: Math.min(grace, ttl / 5),
       onStart: (program) => {
         this.#program = program;
@@ -245,6 +253,7 @@ class Runner {
     // A program has its own process, so it cannot block the event loop of the CLI.
     if (error.code === "job_interrupted" && isOwnRun)
       return fail("lockLost", error.detail.replace(blockingAdvice, ""));
+    if (error.code === "job_cancelled" && isOwnRun) return fail("lockLost", error.detail);
     if (error.code === "job_unrecorded") return fail("unknown", error.detail);
     const isSkipped = error.code.startsWith("job_") || error.code === "tick_behind";
     return fail(isSkipped ? "notRun" : exitOf(error.code), error.detail);

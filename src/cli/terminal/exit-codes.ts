@@ -11,7 +11,8 @@ export const exits = {
   notFound: {
     code: 3,
     by: "client",
-    meaning: "the key, lease, lock, ticket, job, member, role, principal or token does not exist",
+    meaning:
+      "the key, lease, lock, ticket, job, member, role, principal or token does not exist; or no client reports to `clients --wait`",
   },
   conflict: {
     code: 4,
@@ -42,13 +43,13 @@ export const exits = {
   found: {
     code: 10,
     by: "client",
-    meaning: "`diff` found a difference, or `doctor` found a problem",
+    meaning: "`diff` found a difference, `doctor` a problem, or `clients --wait` a rejected value",
   },
   notRun: {
     code: 11,
     by: "client",
     meaning:
-      "`job once` did not run the tick, and no other host runs it or has succeeded; or no scheduler has started the run that `job retry` requested",
+      "`job once` did not run the tick, and no other host runs it or has succeeded; or no scheduler has started the run that `job retry` or `job trigger` requested",
   },
   partial: {
     code: 12,
@@ -66,14 +67,18 @@ export const exits = {
     code: 75,
     by: "client",
     meaning:
-      "`lock run`, `elect run` or `group join` lost its lock and stopped the program, or a run of `job` was interrupted",
+      "`lock run`, `elect run` or `group join` lost its lock and stopped the program, or a run of `job` was interrupted or cancelled",
   },
   unsafe: {
     code: 78,
     by: "node",
     meaning: "a setting is unsafe, or the node must not join the cluster with this data directory",
   },
-  timedOut: { code: 124, by: "client", meaning: "a run of `job` exceeded its time limit" },
+  timedOut: {
+    code: 124,
+    by: "client",
+    meaning: "a run of `job` exceeded its time limit, or `clients --wait` timed out",
+  },
   notExecutable: { code: 126, by: "client", meaning: "the program is not executable" },
   noProgram: { code: 127, by: "client", meaning: "the program was not found" },
 } as const satisfies Record<

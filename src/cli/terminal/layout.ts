@@ -24,11 +24,14 @@ repairSegmenter();
 const graphemes = new Intl.Segmenter();
 
 const stateColors: readonly (readonly [Color, RegExp])[] = [
-  ["green", /^(ok|leader|succeeded|approved)\b/],
-  ["yellow", /^(warning|candidate|preCandidate|recovering|overloaded|waiting|interrupted)\b/],
+  ["green", /^(ok|current|leader|succeeded|approved)\b/],
+  [
+    "yellow",
+    /^(warning|behind|candidate|preCandidate|recovering|overloaded|waiting|interrupted|paused|cancelled)\b/,
+  ],
   [
     "red",
-    /^(wrong|unreachable|replaced|failing|overdue|hung|ahead|failed|timed out|rejected|conflict)\b/,
+    /^(wrong|unreachable|disconnected|replaced|failing|overdue|hung|ahead|failed|timed out|rejected|conflict)\b/,
   ],
 ];
 

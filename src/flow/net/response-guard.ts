@@ -19,16 +19,23 @@ const allowances = new WeakMap<Socket, { bytesLeft: number } | undefined>();
 
 /**
  * Destroys the connection, and makes `request` emit an `UnexpectedResponse`, on an interim response
- * or after more than `bytesMax` bytes including head and framing. The read that crosses the limit
+ * that it did not ask for, or after more than `bytesMax` bytes including head and framing. The read that crosses the limit
  * is still parsed. Call it synchronously after creating the request.
  */
-export function guardResponse(request: ClientRequest, bytesMax: number): ResponseGuard {
+export function guardResponse(
+  request: ClientRequest,
+  bytesMax: number,
+  { allowsInterim = false }: { readonly allowsInterim?: boolean } = {},
+): ResponseGuard {
   const allowance = { bytesLeft: bytesMax };
-  request.once("information", () =>
-    request.destroy(
-      new UnexpectedResponse("received an interim (1xx) response, which Keyhold nodes never send"),
-    ),
-  );
+  if (!allowsInterim)
+    request.once("information", () =>
+      request.destroy(
+        new UnexpectedResponse(
+          "received an interim (1xx) response, which Keyhold nodes do not send here",
+        ),
+      ),
+    );
   request.once("socket", (socket: Socket) => {
     if (!allowances.has(socket)) socket.on("data", (chunk: Buffer) => count(socket, chunk.length));
     allowances.set(socket, allowance);

@@ -5,7 +5,7 @@ import { memberIdsMax, membersMax } from "../../raft/limits.ts";
 import { backupFindings, leftoverFindings, lineageFindings } from "./backup-findings.ts";
 import type { Finding } from "./finding.ts";
 import { fullMax, nearLimitFindings } from "./limits.ts";
-import { notReadyAmong, notReadyText } from "./readiness.ts";
+import { isBehind, notReadyAmong, notReadyText } from "./readiness.ts";
 import {
   type ClusterView,
   canServe,
@@ -116,7 +116,8 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     ),
     ...members.flatMap(({ id, own, behind }) =>
       warnIf(
-        behind !== undefined && own?.quarantined !== true,
+        // These two have findings of their own.
+        behind !== undefined && (own === undefined || !(own.quarantined || isBehind(own))),
         `${id} responds to clients, but ${behind}`,
         "check the node's connections to its peers, its disk and its log",
       ),

@@ -1,10 +1,11 @@
 /** Describes scheduled jobs to people. The nodes decide a job's health. */
-import type { Job, JobRunRecord, KeyholdClient } from "../../../openapi/client/index.ts";
+import type { Job, JobPause, JobRunRecord, KeyholdClient } from "../../../openapi/client/index.ts";
+import { tickText } from "../../base/tick-text.ts";
 import { jobsMax } from "../../machine/limits.ts";
 import type { Finding } from "./finding.ts";
 import { nearLimitFindings } from "./limits.ts";
 
-export const outcomes: Readonly<Record<JobRunRecord["outcome"], string>> = {
+const outcomes: Readonly<Record<JobRunRecord["outcome"], string>> = {
   running: "running",
   succeeded: "succeeded",
   failed: "failed",
@@ -12,14 +13,14 @@ export const outcomes: Readonly<Record<JobRunRecord["outcome"], string>> = {
   interrupted: "interrupted",
 };
 
-/** A tick is any number. Those of the years 2001 to 2286 in Unix milliseconds are shown as times. */
-export function isTime(tick: number): boolean {
-  return tick >= 1e12 && tick < 1e13;
+/** The cluster records a cancelled run as failed, because released SDKs know no other outcome. */
+export function outcomeText({ outcome, cancelled }: JobRunRecord): string {
+  return cancelled ? "cancelled" : outcomes[outcome];
 }
 
-/** Formats a tick in a form that `--tick` reads back. */
-export function tickText(tick: number): string {
-  return isTime(tick) ? new Date(tick).toISOString().replace(".000Z", "Z") : String(tick);
+/** Continues "paused", as in `by ann at 2027-01-04T09:30:00Z: the database is being moved`. */
+export function describePause({ by, pausedAt, reason }: JobPause): string {
+  return `by ${by} at ${pausedAt.replace(/\.\d+Z$/, "Z")}${reason ? `: ${reason}` : ""}`;
 }
 
 /** How long a run took. Undefined while it runs, and if its runner vanished. */
@@ -34,17 +35,19 @@ export function describeRun({ tick, outcome, owner, error }: JobRunRecord): stri
   return `tick ${tickText(tick)} ${verb}${outcomes[outcome]}${where}${error === null ? "" : ` (${error})`}`;
 }
 
+type CommandFor = (subcommand: "show" | "resume", name: string) => string;
+
 /** An outage makes every job overdue, which must not bury the other findings. */
 const namedMax = 10;
 const urgency: readonly Job["health"][] = ["hung", "ahead", "overdue", "failing"];
 
 /**
- * Checks the jobs that the caller may read. `showCommand` builds a command that shows one. It
- * reports nothing if there are no jobs.
+ * Checks the jobs that the caller may read. `commandFor` builds a subcommand of `keyhold job` for
+ * one. It reports nothing if there are no jobs.
  */
 export async function jobFindings(
   { jobs }: Pick<KeyholdClient, "jobs">,
-  showCommand: (name: string) => string,
+  commandFor: CommandFor,
 ): Promise<readonly Finding[]> {
   const all: Job[] = [];
   for (let cursor: string | null | undefined; cursor !== null; ) {
@@ -57,24 +60,38 @@ export async function jobFindings(
   const help = "remove the jobs that no longer run, with `keyhold job rm NAME`";
   return [
     ...nearLimitFindings("jobs", { count: all.length, max: jobsMax, help }),
-    ...healthFindings(all, showCommand),
+    ...healthFindings(all, commandFor),
+    ...pauseFindings(all, commandFor),
   ];
 }
 
-function healthFindings(
-  all: readonly Job[],
-  showCommand: (name: string) => string,
-): readonly Finding[] {
+/** A pause is deliberate, so it fails no check. But no alert would remind an operator of it. */
+function pauseFindings(all: readonly Job[], commandFor: CommandFor): readonly Finding[] {
+  const note = (what: string, help: string): Finding => ({ level: "ok", isNote: true, what, help });
+  const notes = all.flatMap(({ name, paused }) =>
+    paused
+      ? note(
+          `the job ${name} was paused ${describePause(paused)}`,
+          `when it may run again, use \`${commandFor("resume", name)}\``,
+        )
+      : [],
+  );
+  const more = notes.splice(namedMax).length;
+  return more === 0 ? notes : [...notes, note(`more paused jobs: ${more}`, "run `keyhold job ls`")];
+}
+
+function healthFindings(all: readonly Job[], commandFor: CommandFor): readonly Finding[] {
   const unhealthy = urgency.flatMap((health) => all.filter((job) => job.health === health));
   if (unhealthy.length === 0) {
-    const what = all.length === 1 ? "1 job is healthy" : `${all.length} jobs are healthy`;
-    return all.length === 0 ? [] : [{ level: "ok", what, help: "" }];
+    const { length } = all.filter(({ paused }) => !paused);
+    const what = length === 1 ? "1 job is healthy" : `${length} jobs are healthy`;
+    return length === 0 ? [] : [{ level: "ok", what, help: "" }];
   }
   const named = unhealthy.slice(0, namedMax).map(
     ({ name, health, healthDetail }): Finding => ({
       level: "warning",
       what: `the job ${name} is ${health === "ahead" ? "ahead of the clock" : health}`,
-      help: `${healthDetail} See \`${showCommand(name)}\`.`,
+      help: `${healthDetail} See \`${commandFor("show", name)}\`.`,
     }),
   );
   const more = unhealthy.length - named.length;

@@ -22,6 +22,11 @@ export function isReady(status: ClusterStatus): boolean {
   return reasonsOf(status).length === 0;
 }
 
+/** Whether the node says that it cannot serve reads in time. */
+export function isBehind(status: ClusterStatus): boolean {
+  return reasonsOf(status).some(({ reason }) => reason === "behind");
+}
+
 export function notReadyText({ node, reason, detail }: NotReady): string {
   return `${node} is not ready (${reason}): ${detail}`;
 }

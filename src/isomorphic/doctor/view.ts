@@ -7,7 +7,7 @@ import type {
 import { assert } from "../../base/assert.ts";
 import { type Protection, protectionsIn } from "../../base/protections.ts";
 import { limitIn, type ReachedLimit } from "../../base/reached-limit.ts";
-import { followedAmong, isReady, type NotReady, notReadyAmong } from "./readiness.ts";
+import { followedAmong, isBehind, isReady, type NotReady, notReadyAmong } from "./readiness.ts";
 import {
   limitTextsOf,
   memberMsMax,
@@ -58,7 +58,7 @@ export type ClusterView = {
 export type NoView = StatusError &
   Pick<ClusterView, "notReady"> & { readonly atLimit: readonly string[] };
 
-/** The same lag threshold as in `/readyz`. */
+/** For a leader of a release up to 1.2.0, which does not say who lags. */
 const lagMax = 1_000;
 
 /** Surveys the nodes, and views the store that they serve. Fails if no member responds. */
@@ -130,9 +130,7 @@ export function viewFrom(
     const own = statuses.find(({ nodeId }) => nodeId === member.id);
     const limit = limits?.get(member.apiUrl);
     const behind =
-      (own ?? limit) && leaderId !== null
-        ? whyBehind(own, member.matchIndex, leaderId, leader)
-        : undefined;
+      (own ?? limit) && leaderId !== null ? whyBehind(own, member, leaderId, leader) : undefined;
     return {
       ...member,
       lagEntries: lagOf(member, own),
@@ -180,13 +178,16 @@ function lagOf(
  */
 function whyBehind(
   own: ClusterStatus | undefined,
-  matchIndex: number | null,
+  { matchIndex, lagging }: ClusterStatus["members"][number],
   leaderId: string,
   leader: ClusterStatus | undefined,
 ): string | undefined {
   if (own?.leaderId === null) return "follows no leader";
   if (own && own.leaderId !== leaderId) return `does not follow the leader ${leaderId}`;
   if (own?.quarantined) return "is quarantined";
+  if (lagging !== undefined)
+    return lagging ? "is too slow to store the leader's entries" : undefined;
+  if (own !== undefined && isBehind(own)) return "is behind the leader";
   if (leader === undefined) return undefined;
   const missing = leader.commitIndex - Math.max(matchIndex ?? 0, own?.appliedIndex ?? 0);
   return missing > lagMax ? `is more than ${lagMax} entries behind the leader` : undefined;

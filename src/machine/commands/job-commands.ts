@@ -1,26 +1,24 @@
-import { at } from "../../base/assert.ts";
+// The commands with which schedulers record a schedule, and start and finish runs.
+
 import { err, ok } from "../../base/result.ts";
-import { authorOf } from "../caller.ts";
 import type { BodyOf, CommandError, OutcomeOf } from "../command.ts";
-import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
+import { auditForeignEnding } from "../identity/audit-trail.ts";
 import { mayUseLease } from "../identity/authorize.ts";
 import {
-  emptyJob,
   highestOf,
   outcomeOf,
   runOf,
-  viewRun,
   withChanged,
   withRun,
   withSuccessesFirst,
 } from "../jobs/jobs.ts";
-import { adopt, legacyValueOf, readLegacyKey } from "../jobs/legacy-key.ts";
+import { isInPause, withEarlyTick } from "../jobs/pauses.ts";
 import {
   type JobRecord,
   type JobSchedule,
   type RunRecord,
-  type RunView,
   runEndings,
+  type SkipCause,
 } from "../jobs/types.ts";
 import { liveLease } from "../leases/due.ts";
 import { endHold } from "../leases/endings.ts";
@@ -28,22 +26,26 @@ import {
   cronBytesMax,
   jobAttemptsMax,
   jobErrorBytesMax,
-  jobsMax,
-  leaseTtlMsMin,
   lockDelayMsMax,
   timeZoneBytesMax,
   unixTimeMsMax,
 } from "../limits.ts";
-import { canGrant, grant, readLock } from "../locks/locks.ts";
-import { checkQuota } from "../quota.ts";
-import { schemaRoot } from "../rule-keys.ts";
-import { begin, commit, type Draft, type ValidatedDraft } from "../state/draft.ts";
-import { holdGrowth, rowBytes, runGrowthMax, textBytes } from "../state/usage.ts";
+import { readLock } from "../locks/locks.ts";
+import type { Draft } from "../state/draft.ts";
+import { holdGrowth, runGrowthMax } from "../state/usage.ts";
 import { jobsSinceVersion, runEndingsSinceVersion } from "../versions.ts";
-import { putVersion } from "./config-commands.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
-import { expireHolders, lockAcquire, mayAcquire, mayBreak } from "./lock-commands.ts";
+import {
+  aboutJob,
+  checkCapacity,
+  loadJob,
+  type Named,
+  runningOf,
+  saveIfFits,
+  saveRun,
+} from "./job-rows.ts";
+import { lockAcquire, mayAcquire } from "./lock-commands.ts";
 
 type Start = BodyOf<"jobStart">;
 
@@ -96,24 +98,6 @@ export const jobCommands = {
     job: ({ name }) => name,
     apply: jobFinish,
   },
-  jobRetry: {
-    tag: 38,
-    sinceVersion: jobsSinceVersion,
-    fields: field.fields({ name: field.name, tick: field.nullable(field.integer()) }),
-    permissions: mayBreak,
-    audited: true,
-    job: ({ name }) => name,
-    apply: jobRetry,
-  },
-  jobDelete: {
-    tag: 39,
-    sinceVersion: jobsSinceVersion,
-    fields: field.fields({ name: field.name }),
-    permissions: mayBreak,
-    audited: true,
-    job: ({ name }) => name,
-    apply: jobDelete,
-  },
 } satisfies Partial<Definitions>;
 
 /**
@@ -141,15 +125,24 @@ function jobStart(draft: Draft, command: Start): OutcomeOf<"jobStart"> {
   const job = withLegacyTick(loaded.job, command);
   const highest = highestOf(job.runs);
   const previous = runOf(job, tick);
-  const isNew = highest === undefined || tick > highest.tick;
+  const isRequested = job.trigger?.tick === tick;
+  const isTriggered = isRequested || previous?.triggered === true;
+  const isNew = !isTriggered && (highest === undefined || tick > highest.tick);
   const about = (run: RunRecord | undefined) => aboutJob(draft, { name, job, run });
 
-  if (!isNew && previous === undefined)
-    return reject(draft, { name, job }, { kind: "tickBehind", ...about(highest) });
   if (previous !== undefined && !mayRepeat(draft, { job, previous }, command)) {
     const seen = previous === highest ? withLaterDue(job, command.schedule) : job;
     return reject(draft, { name, job: seen }, { kind: "tickTaken", ...about(previous) });
   }
+  const skipped = isRequested ? undefined : skipCauseOf(job, tick);
+  if (skipped !== undefined) {
+    // A released SDK passes over a taken tick in silence. It would report any other error.
+    const seen =
+      isNew && skipped !== "withdrawn" ? withSkipped(job, command, draft.wallTimeMs) : job;
+    return reject(draft, { name, job: seen }, { kind: "tickTaken", ...about(undefined), skipped });
+  }
+  if (!isNew && !isRequested && previous === undefined)
+    return reject(draft, { name, job }, { kind: "tickBehind", ...about(highest) });
 
   const { principal } = draft.granted;
   const rescheduled = isNew ? { ...job, schedule: command.schedule ?? job.schedule } : job;
@@ -180,10 +173,21 @@ function jobStart(draft: Draft, command: Start): OutcomeOf<"jobStart"> {
   const attempt = (previous?.attempt ?? 0) + 1;
   const missed = isNew ? missedBefore(job, command) : 0;
   const startedAtMs = draft.wallTimeMs;
-  const run = { tick, attempt, fence, owner, principal, startedAtMs, timeLimitMs, end: null };
+  const mark = isTriggered && ({ triggered: true } as const);
+  const run = {
+    tick,
+    attempt,
+    fence,
+    owner,
+    principal,
+    startedAtMs,
+    timeLimitMs,
+    end: null,
+    ...mark,
+  };
   const total = Math.min(job.missed + missed, Number.MAX_SAFE_INTEGER);
   saveRun(draft, { name, job: withRun({ ...rescheduled, missed: total }, run), run });
-  return ok({ fence, leaseId, ttlMs, attempt, missed, legacyKey: loaded.legacyKey });
+  return ok({ fence, leaseId, ttlMs, attempt, missed, legacyKey: loaded.legacyKey, ...mark });
 }
 
 /** A tick runs again only if an operator asked for that, or its caller makes up an interruption. */
@@ -200,6 +204,28 @@ function mayRepeat(
   );
 }
 
+function skipCauseOf(job: JobRecord, tick: number): SkipCause | undefined {
+  if (job.withdrawn?.includes(tick)) return "withdrawn";
+  if (job.paused !== undefined) return "paused";
+  // A tick that has started is not one of the pause, even if its clock was ahead of the leader's.
+  if (runOf(job, tick) !== undefined) return undefined;
+  return isInPause(job, tick) ? "wasPaused" : undefined;
+}
+
+/**
+ * Moves the due time past a tick of a pause, so that the tick is neither overdue nor missed. A tick
+ * from before the pause stays due, and is missed once the due time passes it.
+ */
+function withSkipped(job: JobRecord, command: Start, nowMs: number): JobRecord {
+  const { tick, schedule } = command;
+  if (schedule === null || !isInPause(job, tick)) return job;
+  const isChanged = job.schedule !== null && !isSame(job.schedule, schedule);
+  const due = isChanged ? { ...job, schedule } : withLaterDue(job, schedule);
+  if (due === job) return job;
+  const missed = Math.min(job.missed + (isLate(job, command) ? 1 : 0), Number.MAX_SAFE_INTEGER);
+  return withEarlyTick({ ...due, missed }, tick, nowMs);
+}
+
 const earlyMsMax = 60_000;
 
 /**
@@ -211,10 +237,17 @@ function withLegacyTick(job: JobRecord, { tick, schedule }: Start): JobRecord {
   const run = highestOf(job.runs);
   const first = job.runs.findLast((one) => one.tick === run?.tick);
   if (schedule === null || run === undefined || first?.isAdopted !== true) return job;
+  if (isOfTrigger(job, tick)) return job;
   const periodMs = schedule.nextTick - tick;
   const earlyMs = (tick - run.tick) % periodMs === 0 ? 0 : Math.min(earlyMsMax, periodMs / 4);
   const isSameRun = run.tick < tick && first.startedAtMs >= tick - earlyMs;
   return isSameRun ? withChanged(job, { ...run, tick }) : job;
+}
+
+/** Such a tick is no scheduled time. */
+function isOfTrigger(job: JobRecord, tick: number): boolean {
+  const { trigger, withdrawn = [] } = job;
+  return trigger?.tick === tick || withdrawn.includes(tick) || runOf(job, tick)?.triggered === true;
 }
 
 /** `locks.once` records no due time, so the callers that find its tick taken do. */
@@ -234,15 +267,25 @@ function withBlocked(job: JobRecord, { tick }: Start, nowMs: number): JobRecord 
 }
 
 /** Only a caller can count the ticks of a schedule. Without its count, this is a lower bound. */
-function missedBefore(job: JobRecord, { tick, schedule, missed }: Start): number {
-  const { blocked, schedule: stored } = job;
-  const isLate =
-    stored !== null && schedule !== null && isSame(stored, schedule) && tick > stored.nextTick;
+function missedBefore(job: JobRecord, command: Start): number {
+  const { tick, missed } = command;
+  const { blocked } = job;
+  // The caller's count would include the ticks of a pause.
+  const resumedAtMs = job.skipped?.[0]?.to ?? Number.NEGATIVE_INFINITY;
+  const isCounted =
+    missed !== null && missed.after === highestOf(job.runs)?.tick && missed.after > resumedAtMs;
   return Math.max(
-    missed !== null && missed.after === highestOf(job.runs)?.tick ? missed.count : 0,
+    isCounted ? missed.count : 0,
     blocked === null ? 0 : blocked.count - (blocked.tick < tick ? 0 : 1),
-    isLate ? 1 : 0,
+    isLate(job, command) ? 1 : 0,
   );
+}
+
+/** Whether this start passes over the recorded due time, and no pause excuses that. */
+function isLate(job: JobRecord, { tick, schedule }: Start): boolean {
+  const { schedule: stored } = job;
+  if (stored === null || schedule === null || !isSame(stored, schedule)) return false;
+  return tick > stored.nextTick && !isInPause(job, stored.nextTick);
 }
 
 /**
@@ -277,147 +320,9 @@ function jobFinish(draft: Draft, command: BodyOf<"jobFinish">): OutcomeOf<"jobFi
   return ok(result);
 }
 
-function jobRetry(draft: Draft, command: BodyOf<"jobRetry">): OutcomeOf<"jobRetry"> {
-  const { name } = command;
-  if (draft.tables.get("jobs", name) === undefined) return err({ kind: "jobNotFound" });
-  const { job } = loadJob(draft, name);
-  const run = command.tick === null ? highestOf(job.runs) : runOf(job, command.tick);
-  if (run === undefined) return err({ kind: "runNotFound" });
-  const outcome = outcomeOf(draft, name, run);
-  if (outcome === "running" || outcome === "succeeded")
-    return err({ kind: "runConflict", ...aboutJob(draft, { name, job, run }) });
-
-  const { tick } = run;
-  const by = authorOf(draft.granted);
-  const bytes = textBytes(by) + holdGrowth({ name, owner: wakingOwner, principal: by });
-  const full = checkQuota(draft, bytes);
-  if (full !== undefined) return err(full);
-  save(draft, name, { ...job, retry: { tick, by, atMs: draft.wallTimeMs } });
-  audit(draft, { action: "jobRetried", target: name, about: [String(tick)] });
-  wakeSchedulers(draft, name);
-  return ok({ tick });
-}
-
-const wakingOwner = "retry";
-
-/**
- * A scheduler may watch for releases of the lock, so a free lock is taken and released. A new kind
- * of event would also reach the watchers of released clients, which do not know it.
- */
-function wakeSchedulers(draft: Draft, name: string): void {
-  expireHolders(draft, name);
-  if (!canGrant(readLock(draft.tables, name), 1)) return;
-  const transaction = begin(draft);
-  const lease = { kind: "own", ttlMs: leaseTtlMsMin } as const;
-  grant(draft, transaction, { name, lease, ticket: null, owner: wakingOwner, limit: 1, terms: {} });
-  commit(draft, transaction);
-  endHold(draft, { name, hold: at(readLock(draft.tables, name).holders, 0), reason: "released" });
-}
-
-/** Forgets the job with all its ticks. That also unblocks a job with a tick in the far future. */
-function jobDelete(draft: Draft, { name }: BodyOf<"jobDelete">): OutcomeOf<"jobDelete"> {
-  if (draft.tables.get("jobs", name) === undefined) return err({ kind: "jobNotFound" });
-  const { job, legacyKey } = loadJob(draft, name);
-  const run = runningOf(draft, name, job);
-  if (run !== undefined) return err({ kind: "jobBlocked", ...aboutJob(draft, { name, job, run }) });
-  draft.tables.delete("jobs", name);
-  draft.meta.jobCount = (draft.meta.jobCount ?? 0) - 1;
-  audit(draft, { action: "jobDeleted", target: name, about: [] });
-  return ok({ legacyKey });
-}
-
-type Named = { readonly name: string; readonly job: JobRecord };
-
-/** The job with the run in its legacy key. It is the stored record itself if that had the run. */
-function loadJob(
-  { tables, meta }: Draft,
-  name: string,
-): { readonly job: JobRecord; readonly legacyKey: string | null } {
-  const legacy = readLegacyKey(tables, name);
-  const job = adopt(tables.get("jobs", name) ?? emptyJob, legacy);
-  // An earlier cluster version may have left a success behind a later attempt.
-  return { job: withSuccessesFirst(job, meta.clusterVersion), legacyKey: legacy?.key ?? null };
-}
-
-function save(draft: Draft, name: string, job: JobRecord): void {
-  const { tables, meta } = draft;
-  if (tables.get("jobs", name) === undefined) meta.jobCount = (meta.jobCount ?? 0) + 1;
-  tables.put("jobs", name, job);
-  draft.work += 1 + job.runs.length / 2;
-}
-
-/** Returns an error if the job cannot be stored together with `moreBytes`. */
-function checkCapacity(
-  draft: Draft,
-  { name, job }: Named,
-  moreBytes = 0,
-): CommandError | undefined {
-  const stored = draft.tables.get("jobs", name);
-  if (stored === undefined && (draft.meta.jobCount ?? 0) >= jobsMax)
-    return { kind: "limitReached", limit: "jobs", max: jobsMax };
-  const storedBytes = stored === undefined ? 0 : rowBytes("jobs", name, stored);
-  const bytes = rowBytes("jobs", name, job) - storedBytes + moreBytes;
-  return bytes > 0 ? checkQuota(draft, bytes) : undefined;
-}
-
-function saveIfFits(draft: Draft, name: string, job: JobRecord): CommandError | undefined {
-  const rejection = checkCapacity(draft, { name, job });
-  if (rejection === undefined) save(draft, name, job);
-  return rejection;
-}
-
 /** Fails a start, but keeps what it has revealed about the job. */
 function reject(draft: Draft, { name, job }: Named, error: CommandError): OutcomeOf<"jobStart"> {
   return err(saveIfFits(draft, name, job) ?? error);
-}
-
-/**
- * Saves a job whose `run` has changed, and copies the run to the legacy key. If a rule or the quota
- * forbids that write, `checkLegacyClaim` still keeps `locks.once` from repeating the tick.
- */
-function saveRun(draft: Draft, { name, job, run }: Named & { readonly run: RunRecord }): void {
-  save(draft, name, job);
-  const legacy = run === highestOf(job.runs) ? readLegacyKey(draft.tables, name) : undefined;
-  if (legacy === undefined) return;
-  const { key, record: previous } = legacy;
-  if (previous.leaseId !== null || previous.rollout !== undefined || hasSchema(draft, key)) return;
-  const version = {
-    ...legacyValueOf(run),
-    contentType: previous.contentType,
-    leaseId: null,
-    author: authorOf(draft.granted),
-  };
-  // No schema governs this key.
-  putVersion(draft as ValidatedDraft, { key, previous, version }, { isConditional: true });
-}
-
-/** Apply cannot validate a value, so it writes none to which a schema applies. */
-function hasSchema(draft: Draft, key: string): boolean {
-  if (draft.meta.schemasRevision === undefined) return false;
-  let schemaKey = schemaRoot;
-  for (const character of ["", ...key]) {
-    schemaKey += character;
-    draft.work += 1 / 4;
-    if (draft.tables.get("config", schemaKey) !== undefined) return true;
-  }
-  return false;
-}
-
-function runningOf(draft: Draft, name: string, { runs }: JobRecord): RunRecord | undefined {
-  return runs.find((run) => outcomeOf(draft, name, run) === "running");
-}
-
-/**
- * An outcome is remembered, and reaches callers that may not read the job: it has no error text.
- */
-function aboutJob(
-  draft: Draft,
-  { name, job, run }: Named & { readonly run: RunRecord | undefined },
-): { readonly tick: number | null; readonly run: RunView | null } {
-  return {
-    tick: highestOf(job.runs)?.tick ?? null,
-    run: run === undefined ? null : { ...viewRun(draft, name, run), error: null },
-  };
 }
 
 function isSame(one: JobSchedule, other: JobSchedule): boolean {

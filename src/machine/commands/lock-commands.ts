@@ -1,5 +1,6 @@
 import { at, violated } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import type { BrokenHold } from "../audit.ts";
 import { authorOf, type Permission } from "../caller.ts";
 import type { BodyOf, CommandError, CommandKind, Guard, OutcomeOf } from "../command.ts";
 import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
@@ -434,18 +435,23 @@ function lockBreak(draft: Draft, command: BodyOf<"lockBreak">): OutcomeOf<"lockB
   const { holders } = readLock(draft.tables, name);
   const hold = holders.find((one) => command.fence === undefined || one.fence === command.fence);
   if (hold === undefined) return err({ kind: "notHolder", fence: holders[0]?.fence ?? null });
-  const { fence, leaseId } = hold;
-  const { ownedByLock, principal } = leaseOf(draft, leaseId);
-  const endedLeaseId = ownedByLock === name || hold.together === true ? leaseId : null;
+  const { fence } = hold;
   audit(draft, {
     action: "lockBroken",
     target: name,
     about: comment === undefined ? [] : [comment],
     ...(draft.meta.clusterVersion >= breakNoticeSinceVersion && {
-      hold: { fence, endedLeaseId, principal },
+      hold: brokenHoldOf(draft, name, hold),
     }),
   });
   return ok({ revision: endHold(draft, { name, hold, reason: "broken", comment }), fence });
+}
+
+export function brokenHoldOf(draft: Draft, name: string, hold: LockHold): BrokenHold {
+  const { fence, leaseId } = hold;
+  const { ownedByLock, principal } = leaseOf(draft, leaseId);
+  const endedLeaseId = ownedByLock === name || hold.together === true ? leaseId : null;
+  return { fence, endedLeaseId, principal };
 }
 
 /** The holders are notified with the next renewal of their lease. */

@@ -19,6 +19,7 @@ import {
 import { historyCommands } from "./history-commands.ts";
 import { identityCommands } from "./identity-commands.ts";
 import { jobCommands } from "./job-commands.ts";
+import { jobControls } from "./job-controls.ts";
 import { leaseCommands } from "./lease-commands.ts";
 import { lockCommands } from "./lock-commands.ts";
 import { memberCommands } from "./members.ts";
@@ -39,6 +40,7 @@ const definitions: Definitions = {
   ...leaseCommands,
   ...lockCommands,
   ...jobCommands,
+  ...jobControls,
   ...memberCommands,
   ...identityCommands,
   identityRecover,

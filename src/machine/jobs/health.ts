@@ -1,8 +1,9 @@
 // Views of jobs, and the one definition of their health. It reads a wall clock, so apply must never
 // depend on it.
 
+import { tickText } from "../../base/tick-text.ts";
 import { toIsoTime } from "./iso-time.ts";
-import { highestOf, type JobState, viewRun } from "./jobs.ts";
+import { highestOf, type JobState, newestOf, viewRun } from "./jobs.ts";
 import { readLegacyKey } from "./legacy-key.ts";
 import type { JobHealth, JobRecord, JobView, RunView } from "./types.ts";
 
@@ -13,18 +14,32 @@ export function viewJob(
   state: JobState,
   { name, job, nowMs }: { readonly name: string; readonly job: JobRecord; readonly nowMs: number },
 ): JobView {
-  const { schedule, missed, retry } = job;
+  const { schedule, missed, trigger, paused, skipped } = job;
   const runs = job.runs.map((run) => viewRun(state, name, run));
   const legacyKey = readLegacyKey(state.tables, name)?.key ?? null;
-  const view = { name, schedule, tick: highestOf(runs)?.tick ?? null, runs, missed, retry };
-  return { ...view, legacyKey, ...healthOf({ ...job, runs, legacyKey }, nowMs) };
+  // Released SDKs know no triggers, but they start any tick that is shown as a retry.
+  const retry = trigger === undefined ? job.retry : ({ ...trigger, triggered: true } as const);
+  // They first try to rerun the highest tick. A pause rejects that, so they would never get further.
+  const highest = highestOf(runs);
+  const isInTheWay =
+    paused !== undefined && trigger !== undefined && highest?.outcome === "interrupted";
+  const tick = highest === undefined || isInTheWay ? null : highest.tick;
+  return {
+    ...{ name, schedule, tick, runs, missed, retry, legacyKey },
+    ...(paused && { paused }),
+    ...(skipped && { skipped }),
+    ...healthOf({ ...job, runs, legacyKey }, nowMs),
+  };
 }
 
-type Facts = Pick<JobRecord, "schedule" | "blocked"> & Pick<JobView, "runs" | "legacyKey">;
+type Facts = Pick<JobRecord, "schedule" | "blocked" | "paused" | "skipped"> &
+  Pick<JobView, "runs" | "legacyKey">;
 
-function healthOf({ schedule, blocked, runs, legacyKey }: Facts, nowMs: number): JobHealth {
+function healthOf(facts: Facts, nowMs: number): JobHealth {
+  const { schedule, blocked, paused, skipped, runs, legacyKey } = facts;
   const isPast = (ms: number) => nowMs > ms + graceMs;
-  const dueMs = Math.min(schedule?.nextTick ?? never, blocked?.sinceMs ?? never);
+  const recordedDueMs = Math.min(schedule?.nextTick ?? never, blocked?.sinceMs ?? never);
+  const dueMs = paused === undefined ? Math.max(recordedDueMs, skipped?.[0]?.to ?? 0) : never;
 
   const running = runs.find(({ outcome }) => outcome === "running");
   if (running !== undefined) {
@@ -34,7 +49,7 @@ function healthOf({ schedule, blocked, runs, legacyKey }: Facts, nowMs: number):
     if (isPast(endMs))
       return {
         health: "hung",
-        healthDetail: `The run that started at ${toIsoTime(startedAtMs)} has not ended, and ${why}. Stop its process, or break its lock.`,
+        healthDetail: `The run that started at ${toIsoTime(startedAtMs)} has not ended, and ${why}. Cancel the run, or break its lock to start it again.`,
       };
   }
 
@@ -42,7 +57,7 @@ function healthOf({ schedule, blocked, runs, legacyKey }: Facts, nowMs: number):
   if (schedule !== null && tick > nowMs + graceMs)
     return {
       health: "ahead",
-      healthDetail: `Tick ${tick} is in the future, so no earlier tick can start. Correct the clock of the host that ran it, then remove the job${legacyKey === null ? "" : " and its last-run key"}.`,
+      healthDetail: `Tick ${tickText(tick)} is in the future, so no earlier tick can start. Correct the clock of the host that ran it, then remove the job${legacyKey === null ? "" : " and its last-run key"}.`,
     };
 
   // A run that outlasted the due time leaves its scheduler time to catch up.
@@ -54,12 +69,19 @@ function healthOf({ schedule, blocked, runs, legacyKey }: Facts, nowMs: number):
     };
 
   // A job stays failing while its next run is in progress, so that its alert does not flap.
-  const ended = highestOf(runs.filter(({ outcome }) => outcome !== "running"));
+  // An operator who cancels a tick needs no alert about it.
+  const isCancelled = (run: RunView) => runs.find((one) => one.tick === run.tick)?.cancelled;
+  const ended = newestOf(runs.filter((run) => run.outcome !== "running" && !isCancelled(run)));
   if (ended === undefined || ended.outcome === "succeeded")
     return { health: "ok", healthDetail: null };
+  const remedy = paused ? "trigger a run or resume the job" : "retry it or wait for the next tick";
+  const advice =
+    running === undefined
+      ? `Fix the cause, then ${remedy}.`
+      : `Attempt ${running.attempt} of tick ${tickText(running.tick)} is running now.`;
   return {
     health: "failing",
-    healthDetail: `The run that started at ${toIsoTime(ended.startedAtMs)} ${outcomeTexts[ended.outcome]}. Fix the cause, then retry it or wait for the next tick.`,
+    healthDetail: `The run that started at ${toIsoTime(ended.startedAtMs)} ${outcomeTexts[ended.outcome]}. ${advice}`,
   };
 }
 

@@ -4,7 +4,7 @@
 
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import { liveLease } from "../leases/due.ts";
-import { jobRunsMax } from "../limits.ts";
+import { jobErrorBytesMax, jobRunsMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import type { TableReader } from "../state/tables.ts";
 import { runEndingsSinceVersion } from "../versions.ts";
@@ -29,24 +29,39 @@ export function runOf({ runs }: JobRecord, tick: number): RunRecord | undefined 
   return runs.find((run) => run.tick === tick);
 }
 
-/** The run that decides the state of the highest tick. */
-export function highestOf<Run extends { readonly tick: number }>(
-  runs: readonly Run[],
-): Run | undefined {
-  const tick = Math.max(...runs.map((run) => run.tick));
-  return runs.find((run) => run.tick === tick);
+type Ticked = Pick<RunRecord, "tick" | "triggered">;
+
+/**
+ * The run that decides the state of the highest tick. A triggered run does not count, or it would
+ * rule out a tick that is due, or that a replica with a slow clock has yet to start.
+ */
+export function highestOf<Run extends Ticked>(runs: readonly Run[]): Run | undefined {
+  const ordered = runs.filter(({ triggered }) => triggered === undefined);
+  const tick = Math.max(...ordered.map((run) => run.tick));
+  return ordered.find((run) => run.tick === tick);
 }
 
-/** Adds a run that has just started. It fulfils a request to retry its tick. */
-export function withRun(job: JobRecord, run: RunRecord): JobRecord {
+/** As `highestOf`, unless a triggered run has started since. */
+export function newestOf<Run extends Ticked>(runs: readonly Run[]): Run | undefined {
+  const highest = highestOf(runs);
+  return runs.find((run) => run === highest || run.triggered === true);
+}
+
+/** Adds a run that has just started. It fulfils the request for its tick. */
+export function withRun(before: JobRecord, run: RunRecord): JobRecord {
+  const job = before.trigger?.tick === run.tick ? withoutTrigger(before) : before;
   const all = [run, ...job.runs];
   const highest = highestOf(all);
   const dropped = all.length > jobRunsMax ? all.findLast((one) => one !== highest) : undefined;
   const runs = all.filter((one) => one !== dropped);
   const { retry } = job;
   const isPending = retry?.tick !== run.tick && runs.some(({ tick }) => tick === retry?.tick);
-  const isNewTick = job.runs.every(({ tick }) => tick < run.tick);
+  const isNewTick = run === highest && run.tick !== highestOf(job.runs)?.tick;
   return { ...job, runs, retry: isPending ? retry : null, blocked: isNewTick ? null : job.blocked };
+}
+
+export function withoutTrigger({ trigger: _, ...job }: JobRecord): JobRecord {
+  return job;
 }
 
 /** Replaces the run that has the same fence. A success makes a retry of its tick needless. */
@@ -97,5 +112,14 @@ export function viewRun(state: JobState, name: string, run: RunRecord): RunView 
     endedAtMs: end?.atMs ?? null,
     error: end?.error ?? null,
     ...(end?.handedOver !== undefined && { handedOver: end.handedOver }),
+    ...(end?.cancelled && { cancelled: true }),
+    ...(run.triggered && { triggered: true }),
   };
+}
+
+/** The part of `text` that a run can store. A long message must not keep it from being recorded. */
+export function jobErrorOf(text: string): string {
+  const bytes = new Uint8Array(jobErrorBytesMax);
+  const { written } = new TextEncoder().encodeInto(text, bytes);
+  return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes.subarray(0, written));
 }

@@ -53,7 +53,7 @@ export function adopt(job: JobRecord, legacy: LegacyKey | undefined): JobRecord 
 
 /**
  * Rejects the put with which `locks.once` claims a tick that the job has had. That caller saw a key
- * that was absent, rolled back or out of date.
+ * that was absent, rolled back or out of date. A paused job rejects every claim.
  */
 export function checkLegacyClaim(draft: Draft, put: BodyOf<"configPut">): CommandError | undefined {
   const { key, guard, value } = put;
@@ -61,12 +61,14 @@ export function checkLegacyClaim(draft: Draft, put: BodyOf<"configPut">): Comman
   const job = draft.tables.get("jobs", guard.name);
   const highest = job && highestOf(withSuccessesFirst(job, draft.meta.clusterVersion).runs);
   const claim = parseRun(value, draft.wallTimeMs);
-  if (highest === undefined || claim?.end !== null || claim.tick > highest.tick) return undefined;
-  const isRerun =
-    claim.tick === highest.tick &&
-    claim.attempt > highest.attempt &&
-    outcomeOf(draft, guard.name, highest) === "interrupted";
-  if (isRerun) return undefined;
+  if (job === undefined || claim?.end !== null) return undefined;
+  const isFree =
+    highest === undefined ||
+    claim.tick > highest.tick ||
+    (claim.tick === highest.tick &&
+      claim.attempt > highest.attempt &&
+      outcomeOf(draft, guard.name, highest) === "interrupted");
+  if (isFree && job.paused === undefined) return undefined;
   return { kind: "revisionMismatch", actual: draft.tables.get("config", key)?.modRevision ?? null };
 }
 

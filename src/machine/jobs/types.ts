@@ -30,10 +30,30 @@ export type RunRecord = {
     readonly error: string | null;
     /** Whether an interrupted run still had its lock at its end. From cluster version 9 on. */
     readonly handedOver?: boolean;
+    /** An operator ended it. Its outcome is `failed`, which no released SDK runs again. */
+    readonly cancelled?: true;
   } | null;
   /** `locks.once` ran it. */
   readonly isAdopted?: true;
+  /** An operator requested it. Its tick is outside the order of the other ticks. */
+  readonly triggered?: true;
 };
+
+export type JobPause = {
+  readonly by: string;
+  readonly reason: string | null;
+  readonly atMs: number;
+};
+
+/** An operator's request for a run. */
+export type RunRequest = {
+  readonly tick: number;
+  readonly by: string | null;
+  readonly atMs: number;
+};
+
+/** Why a tick does not start, although it has no run that prevents it. */
+export type SkipCause = "paused" | "wasPaused" | "withdrawn";
 
 /** A job as it is stored, under the name of its lock. */
 export type JobRecord = {
@@ -53,11 +73,16 @@ export type JobRecord = {
     readonly sinceMs: number;
   } | null;
   /** An operator wants this tick to run again. Its run is among `runs`. */
-  readonly retry: {
-    readonly tick: number;
-    readonly by: string | null;
-    readonly atMs: number;
-  } | null;
+  readonly retry: RunRequest | null;
+  /** An operator wants one more run, under a tick that no run has. */
+  readonly trigger?: RunRequest & { readonly reason?: string };
+  /** The ticks of the last triggers that were withdrawn. A scheduler may still try to start one. */
+  readonly withdrawn?: readonly number[];
+  readonly paused?: JobPause;
+  /** The Unix times of the last pauses that have ended, the latest first. No tick in them starts. */
+  readonly skipped?: readonly { readonly from: number; readonly to: number }[];
+  /** In a pause: the first tick that the due time has passed before the leader's clock has. */
+  readonly earlyTick?: number;
 };
 
 export type RunView = Omit<RunRecord, "end" | "principal" | "isAdopted"> & {
@@ -65,6 +90,7 @@ export type RunView = Omit<RunRecord, "end" | "principal" | "isAdopted"> & {
   readonly endedAtMs: number | null;
   readonly error: string | null;
   readonly handedOver?: boolean;
+  readonly cancelled?: true;
 };
 
 export const jobHealths = ["ok", "hung", "ahead", "overdue", "failing"] as const;
@@ -76,9 +102,11 @@ export type JobHealth = {
 };
 
 /** A job as it is read. `tick` is the highest one that has started. */
-export type JobView = Pick<JobRecord, "schedule" | "missed" | "retry"> &
+export type JobView = Pick<JobRecord, "schedule" | "missed" | "paused" | "skipped"> &
   JobHealth & {
     readonly name: string;
+    /** The request that a scheduler is to start next. */
+    readonly retry: (RunRequest & { readonly triggered?: true; readonly reason?: string }) | null;
     readonly tick: number | null;
     readonly runs: readonly RunView[];
     readonly legacyKey: string | null;

@@ -66,6 +66,8 @@ const share = {
   /** With its schedule, its blocked ticks and a retry, but without their texts. */
   job: 224,
   run: 176,
+  /** A job's pause, one of its ended pauses, its trigger, or its withdrawn triggers. */
+  jobControl: 112,
   /** A row of `reviews`, which also counts with the length of its JSON. */
   review: 32,
 } as const;
@@ -363,13 +365,17 @@ export const runGrowthMax =
   share.run + labelBytesMax + identityNameBytesMax + jobErrorBytesMax + pageBytes;
 
 /** A run counts with the longest error until it ends, so that a full store can record its end. */
-function jobBytes(name: string, { schedule, retry, runs }: JobRecord): number {
+function jobBytes(name: string, job: JobRecord): number {
+  const { schedule, retry, runs, paused, skipped = [], trigger, withdrawn } = job;
   const texts = [name, schedule?.cron, schedule?.timeZone, retry?.by];
+  texts.push(paused?.by, paused?.reason, trigger?.by, trigger?.reason);
+  const controls = [paused, ...skipped, trigger, withdrawn].filter((one) => one !== undefined);
+  const ownBytes = share.job + controls.length * share.jobControl;
   const runBytes = runs.map(
     (run) =>
       share.run + runTexts(run) + (run.end === null ? jobErrorBytesMax : textBytes(run.end.error)),
   );
-  return inPages(share.job + sum(texts.map((text) => textBytes(text ?? null))) + sum(runBytes));
+  return inPages(ownBytes + sum(texts.map((text) => textBytes(text ?? null))) + sum(runBytes));
 }
 
 type Asked = Pick<ReleaseAsked, "name" | "by" | "reason">;

@@ -1,7 +1,7 @@
 import { messageOf } from "../../base/assert.ts";
 import { backoffMs } from "../../base/backoff.ts";
 import type { NodeId, SnapshotMeta, Term } from "../../raft/types.ts";
-import type { Clock, Snapshots, Timers } from "../ports.ts";
+import type { Snapshots, Timers } from "../ports.ts";
 
 /** `read` returns any chunk, also repeatedly, and null after the last. */
 export type SnapshotSource = { read(sequence: number): Uint8Array | null; close(): void };
@@ -37,7 +37,7 @@ export type ChunkResponse =
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface SnapshotChannel {
-  /** Rejects if there is no response within `timeoutMs`. */
+  /** Rejects if the receiver neither responds nor gets more of the chunk for `timeoutMs`. */
   sendChunk(
     to: NodeId,
     header: ChunkHeader,
@@ -49,7 +49,6 @@ export interface SnapshotChannel {
 export type SnapshotTransferPorts = {
   readonly store: SnapshotStore;
   readonly channel: SnapshotChannel;
-  readonly clock: Clock;
   readonly timers: Timers;
 };
 
@@ -70,16 +69,7 @@ export type SnapshotTransferOptions = {
    * snapshot does not keep the disk busy.
    */
   readonly failureDelayMsMax: number;
-  /**
-   * Limits a whole transfer, on both sides. LMDB cannot reuse pages while a snapshot is being read.
-   */
-  readonly transferMsMax: number;
-  /**
-   * Each chunk waits for a round trip, so every `chunkBytesMax` that arrive extend `transferMsMax`
-   * by this much. Otherwise a large snapshot could never reach a distant node.
-   */
-  readonly roundTripMsMax: number;
-  /** The receiver discards a partial snapshot after this long without a new chunk. */
+  /** The receiver discards a partial snapshot after this long without a part of a new chunk. */
   readonly idleMsMax: number;
   /** Limits a received snapshot to what fits into the receiver's LMDB map. */
   readonly receivedBytesMax: number;
@@ -102,6 +92,8 @@ export type SnapshotTransferEvents = {
 /** For logging. `reason` is null after a successful transfer. */
 export type TransferEvent =
   | { readonly kind: "sendingStarted" | "receivingStarted"; readonly peer: NodeId }
+  /** The first attempt at a chunk has failed. The sender retries it. */
+  | { readonly kind: "sendingInterrupted"; readonly peer: NodeId; readonly reason: string }
   | ({
       readonly kind: "sendingEnded" | "receivingEnded";
       readonly reason: string | null;
@@ -133,7 +125,6 @@ type Receiving =
       readonly transferId: string;
       readonly term: Term;
       readonly sink: SnapshotSink;
-      readonly startedAtMs: number;
       cancelIdle: () => void;
       progress: TransferProgress;
     }
@@ -146,6 +137,9 @@ type Receiving =
  * Each response names the chunk that the receiver wants next, so an interrupted transfer resumes,
  * and starts over if the receiver has lost its part. A node can send to several followers at once,
  * but receives one snapshot at a time.
+ *
+ * A transfer that makes progress has no time limit. It keeps LMDB from reusing pages, so the storage
+ * aborts it if the file grows too large.
  */
 export class SnapshotTransfer implements Snapshots {
   readonly #options: SnapshotTransferOptions;
@@ -224,6 +218,15 @@ export class SnapshotTransfer implements Snapshots {
     return response;
   }
 
+  /** A part of a chunk has arrived. On a slow link, one chunk can take longer than `idleMsMax`. */
+  noteArriving({ transferId, sequence }: ChunkHeader): void {
+    const receiving = this.#receiving;
+    if (receiving.kind !== "receiving" || receiving.transferId !== transferId) return;
+    if (sequence !== receiving.sink.nextSequence) return;
+    receiving.cancelIdle();
+    receiving.cancelIdle = this.#expireLater(transferId);
+  }
+
   /** Aborts all transfers. Await it before closing the store. */
   async close(): Promise<void> {
     this.#closed = true;
@@ -269,9 +272,7 @@ export class SnapshotTransfer implements Snapshots {
     const { transferId, term, to, source } = sending;
     let sequence = 0;
     let restarts = 0;
-    const startedAtMs = this.#ports.clock.monotonicMs();
     while (true) {
-      this.#throwIfOverdue(startedAtMs, sending.progress);
       const chunk = source.read(sequence);
       if (chunk === null) return `the receiver requested chunk ${sequence}, after the last`;
       const response = await this.#deliver(sending, { transferId, term, sequence }, chunk);
@@ -293,13 +294,6 @@ export class SnapshotTransfer implements Snapshots {
     }
   }
 
-  #throwIfOverdue(startedAtMs: number, { bytes }: TransferProgress): void {
-    const { transferMsMax, roundTripMsMax, chunkBytesMax } = this.#options;
-    const limitMs = transferMsMax + Math.floor(bytes / chunkBytesMax) * roundTripMsMax;
-    if (this.#ports.clock.monotonicMs() - startedAtMs > limitMs)
-      throw new Error(`timed out after ${limitMs} ms`);
-  }
-
   /** Sends one chunk, with retries. Rejects when they are exhausted or the transfer is aborted. */
   async #deliver(
     { to, ended }: Sending,
@@ -317,6 +311,12 @@ export class SnapshotTransfer implements Snapshots {
         );
       } catch (error) {
         if (attempt >= attemptsMax || signal.aborted) throw error;
+        if (attempt === 1)
+          this.#events.onEvent?.({
+            kind: "sendingInterrupted",
+            peer: to,
+            reason: messageOf(error),
+          });
         // A retry is safe, because the receiver ignores duplicates and names the chunk that it
         // wants.
         await this.#delay(retryDelayMs, signal);
@@ -375,13 +375,11 @@ export class SnapshotTransfer implements Snapshots {
     const sink = this.#ports.store.beginSnapshot();
     const cancelIdle = this.#expireLater(transferId);
     const progress = { peer: from, chunks: 0, bytes: 0 };
-    const startedAtMs = this.#ports.clock.monotonicMs();
     this.#receiving = {
       kind: "receiving",
       transferId,
       term,
       sink,
-      startedAtMs,
       cancelIdle,
       progress,
     };
@@ -403,7 +401,6 @@ export class SnapshotTransfer implements Snapshots {
       const { receivedBytesMax } = this.#options;
       if (bytes > receivedBytesMax)
         throw new Error(`the snapshot is larger than ${receivedBytesMax} bytes`);
-      this.#throwIfOverdue(receiving.startedAtMs, receiving.progress);
       await sink.write(chunk);
       receiving.progress = { peer: from, chunks: chunks + 1, bytes };
       receiving.cancelIdle();

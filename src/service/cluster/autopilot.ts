@@ -11,13 +11,14 @@
 import { memberName } from "../../base/member-name.ts";
 import { own } from "../../base/objects.ts";
 import { selfRegistrationSinceVersion } from "../../machine/versions.ts";
-import { membersOf } from "../../raft/index.ts";
+import { isLagging, membersOf } from "../../raft/index.ts";
 import { isVoter } from "../../raft/members.ts";
 import { wantedRole } from "../../raft/registered-ids.ts";
 import type { MemberAddress, Membership, MembershipChange, NodeId } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { ChangeResult } from "../../replica/membership-changes.ts";
 import type { Clock } from "../../replica/ports.ts";
+import { awaitCatchUp, type CatchUpParts } from "./catch-up.ts";
 import type { NamedAddress } from "./instances.ts";
 import { describeRefusal, type MemberState, StopPermits } from "./stop-permits.ts";
 
@@ -36,8 +37,12 @@ export type AutopilotOptions = {
   readonly onChanged: (change: MembershipChange) => void;
 };
 
-type OwnDriver = Pick<Driver, "raft" | "tables" | "changeMembership" | "transferLeadership">;
-type OwnNode = Pick<Clock, "monotonicMs"> & { readonly isStopping: () => boolean };
+type OwnDriver = Pick<
+  Driver,
+  "raft" | "tables" | "isStopped" | "changeMembership" | "transferLeadership"
+>;
+type OwnNode = Pick<Clock, "monotonicMs"> &
+  Pick<CatchUpParts, "nextTick"> & { readonly isStopping: () => boolean };
 
 /** Each field is the name of the node that asks. */
 export type StopRequest = { readonly stop?: string; readonly shutdown?: string };
@@ -148,14 +153,16 @@ export class Autopilot {
     else if (change !== undefined) this.#start(change, nowMs);
   }
 
-  /** A learner that is stopping must not get a vote. */
+  /** A learner that is stopping, or that turns out to lag, must not get a vote. */
   async #startIfRunning(
     change: MembershipChange,
     learner: NodeId,
     queriedAtMs: number,
   ): Promise<void> {
     this.#isChanging = true;
+    const { commitIndex: index } = this.#driver.raft.status;
     const isRunning = (await this.#stateOf(learner)) === "running";
+    await awaitCatchUp(this.#catchUpParts, { ids: [learner], index });
     this.#isChanging = false;
     // The storage of a stopping leader may be closed by now.
     if (!isRunning || this.#node.isStopping()) return;
@@ -232,10 +239,12 @@ export class Autopilot {
   /** Permits the node with this name to stop, or returns why the cluster cannot spare it now. */
   async #requestStop(name: string, queriedAtMs: number): Promise<string | undefined> {
     const others = this.#caughtUpVoters().filter((id) => memberName(id) !== name);
+    const { commitIndex: index } = this.#driver.raft.status;
     const states = await Promise.all(others.map((id) => this.#stateOf(id)));
+    const isDecided = await awaitCatchUp(this.#catchUpParts, { ids: others, index });
 
     const permits = this.#stopPermits();
-    if (permits === undefined) return "the leader has just stepped down";
+    if (permits === undefined || !isDecided) return "the leader has just stepped down";
     const healthy = this.#caughtUpVoters().filter((id) => states[others.indexOf(id)] === "running");
     const { id: self, membership } = this.#driver.raft.status;
     const health = { ...membership, healthy, queriedAtMs };
@@ -269,19 +278,23 @@ export class Autopilot {
     return address === undefined ? "unreachable" : await this.#options.stateOf({ id, ...address });
   }
 
-  /** Includes this node, which leads. */
+  /** Includes this node, unless its own disk lags. */
   #caughtUpVoters(): readonly NodeId[] {
     const { raft } = this.#driver;
-    const { id: self, electionTicks, promoteLagEntriesMax } = raft.options;
-    const { membership, commitIndex } = raft.status;
-    const followers = raft
+    const { id: self, electionTicks } = raft.options;
+    return raft
       .progress()
       .filter(
-        ({ flow, silentTicks }) =>
-          flow === "replicate" && (silentTicks ?? Infinity) <= electionTicks,
+        ({ id, flow, silentTicks }) =>
+          id === self || (flow === "replicate" && (silentTicks ?? Infinity) <= electionTicks),
       )
-      .filter(({ matchIndex }) => commitIndex - matchIndex <= promoteLagEntriesMax);
-    return [self, ...followers.map(({ id }) => id)].filter((id) => isVoter(membership, id));
+      .filter((member) => !isLagging(member, raft.options))
+      .map(({ id }) => id)
+      .filter((id) => isVoter(raft.status.membership, id));
+  }
+
+  get #catchUpParts(): CatchUpParts {
+    return { driver: this.#driver, nextTick: this.#node.nextTick };
   }
 
   #stopPermits(): StopPermits | undefined {

@@ -4,12 +4,13 @@ import type { AccessError } from "../../machine/caller.ts";
 import { commandSinceVersion } from "../../machine/commands/table.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import { memberUpdateSinceVersion } from "../../machine/versions.ts";
-import { type MembershipChange, type NodeId, toNodeId } from "../../raft/types.ts";
+import { type LogIndex, type MembershipChange, type NodeId, toNodeId } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { LeadershipTransferResult } from "../../replica/leadership-transfers.ts";
 import type { Clock, Network } from "../../replica/ports.ts";
 import type { Authorizer } from "../authorization.ts";
 import type { CallOptions, KeyholdService, MembershipError, MembershipResult } from "../types.ts";
+import { awaitCatchUp } from "./catch-up.ts";
 import type { StateCheck } from "./state-check.ts";
 
 type Node = {
@@ -88,11 +89,15 @@ async function propose(
 ): Promise<MembershipResult | AccessError> {
   const refusal = learnerError(node, change);
   if (refusal !== undefined) return { kind: "refused", refusal };
+  const { commitIndex } = node.driver.raft.status;
   const recorded = await recordCaller(node, change, {
     ...options,
     timeoutMs: deadlineMs - node.clock.monotonicMs(),
   });
   if (!recorded.ok) return recorded.error;
+  const undecided = await awaitNeededMembers(node, change, { commitIndex, deadlineMs });
+  if (node.driver.isStopped) return { kind: "shuttingDown" };
+  if (undecided !== undefined) return { kind: "refused", refusal: undecided };
   // No wait may follow this check, because another change could complete meanwhile.
   const unsafe = repairError(node, change);
   if (unsafe !== undefined) {
@@ -100,6 +105,39 @@ async function propose(
     return { kind: "refused", refusal: unsafe };
   }
   return new Promise((settle) => node.driver.changeMembership({ change, deadlineMs, settle }));
+}
+
+/**
+ * Waits until Raft can tell whether the members that the next quorum relies on keep up, for at most
+ * half of the remaining time. A learner that keeps up adds as much to a quorum as a promotion or a
+ * replacement takes from it, so only a removal depends on the other voters.
+ */
+async function awaitNeededMembers(
+  node: Node,
+  change: MembershipChange,
+  { commitIndex, deadlineMs }: { readonly commitIndex: LogIndex; readonly deadlineMs: number },
+): Promise<MembershipError | undefined> {
+  if (change.kind === "addLearner" || change.kind === "update") return undefined;
+  const { raft } = node.driver;
+  const untilMs = (node.clock.monotonicMs() + deadlineMs) / 2;
+  const isMajorityDecided = (ids: readonly NodeId[]) =>
+    awaitCatchUp(
+      node,
+      { ids, index: commitIndex, enough: Math.floor(ids.length / 2) + 1 },
+      () => node.clock.monotonicMs() >= untilMs,
+    );
+
+  const { voters, learners } = raft.status.membership;
+  if (change.kind === "remove") {
+    if (change.force === true || !voters.includes(change.id)) return undefined;
+    const staying = voters.filter((id) => id !== change.id);
+    return (await isMajorityDecided(staying)) ? undefined : { kind: "changeInProgress" };
+  }
+
+  const learner = change.kind === "promote" ? change.id : change.by;
+  if (!learners.includes(learner) || (await isMajorityDecided([learner]))) return undefined;
+  const matchIndex = raft.progress().find(({ id }) => id === learner)?.matchIndex ?? 0;
+  return { kind: "notCaughtUp", lagEntries: raft.status.lastIndex - matchIndex };
 }
 
 /** See `KeyholdService.transferLeadership`. */

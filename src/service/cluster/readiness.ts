@@ -13,6 +13,7 @@ const readyLagMax = 1_000;
 export const notReadyReasons = [
   "no_leader",
   "apply_lag",
+  "behind",
   "replaced",
   "diverged",
   "quarantined",
@@ -39,6 +40,8 @@ type Status = Pick<
   | "commitIndex"
   | "appliedIndex"
   | "isRaisingVersion"
+  | "isBehind"
+  | "snapshotReceiving"
   | "quarantined"
   | "diverged"
   | "replacedBy"
@@ -76,14 +79,17 @@ export function readinessOf(
       : `${leaderId} in term ${term}`;
   const vote = voteWithheld === null ? "" : `; this node does not vote: ${voteWithheld}`;
   const state = stateOutcome(status);
-  const obstacle = !state.ok && lacksSnapshotSpace ? noSnapshotSpace : undefined;
+  const applied = appliedOutcome(status, leaderId !== null && state.ok);
+  const obstacle = lacksSnapshotSpace ? noSnapshotSpace : undefined;
+  const advised = (outcome: Outcome) =>
+    outcome.ok ? outcome : { ...outcome, detail: withAdvice(outcome.detail, obstacle) };
   return [
     {
       name: "leader",
       ...(leaderId === null ? fails("no_leader", leader + vote) : passes(leader + vote)),
     },
-    { name: "applied", ...appliedOutcome(status) },
-    { name: "state", ...state, detail: withAdvice(state.detail, obstacle) },
+    { name: "applied", ...(state.ok ? advised(applied) : applied) },
+    { name: "state", ...advised(state) },
     {
       name: "open",
       ...(closing ? fails("shutting_down", "shutting down") : passes("takes requests")),
@@ -99,12 +105,22 @@ function fails(reason: Failure["reason"], detail: string): Outcome {
   return { ok: false, reason, detail };
 }
 
-function appliedOutcome(status: Status): Outcome {
+/** `isFollowing` is false if another check fails, which then explains why the node is behind. */
+function appliedOutcome(status: Status, isFollowing: boolean): Outcome {
   if (status.isRaisingVersion && status.leaderId !== null)
     return fails("apply_lag", "the only member has not applied its cluster version yet");
   const lag = status.commitIndex - status.appliedIndex;
   const behind = `${lag} entries behind commit, at most ${readyLagMax} allowed`;
-  return lag > readyLagMax ? fails("apply_lag", behind) : passes(behind);
+  if (lag > readyLagMax) return fails("apply_lag", behind);
+  return status.isBehind && isFollowing ? fails("behind", behindDetail(status)) : passes(behind);
+}
+
+function behindDetail({ leaderId, snapshotReceiving }: Status): string {
+  const cause =
+    snapshotReceiving === null
+      ? "If that lasts, check its disk and the network between them"
+      : `It is receiving a snapshot, and has stored ${snapshotReceiving.bytes} bytes of it`;
+  return `this node is behind the leader ${leaderId}, and cannot serve reads in time. ${cause}`;
 }
 
 function stateOutcome(status: Status): Outcome {

@@ -1,14 +1,14 @@
 import { own } from "../../base/objects.ts";
 import { readMeta } from "../../machine/state/meta.ts";
 import type { TableReader } from "../../machine/state/tables.ts";
-import { membersOf, type RaftStatus } from "../../raft/index.ts";
 import {
-  type LogIndex,
-  type Membership,
-  type NodeId,
-  toLogIndex,
-  type VoteWithheld,
-} from "../../raft/types.ts";
+  isLagging,
+  type MemberProgress,
+  membersOf,
+  type RaftStatus,
+  type RaftView,
+} from "../../raft/index.ts";
+import { type Membership, type NodeId, toLogIndex, type VoteWithheld } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { MemberStatus, NodeStatus } from "../types.ts";
 
@@ -30,6 +30,7 @@ type Rest = Pick<
   | "stateMismatch"
   | "skippedEntries"
   | "isRaisingVersion"
+  | "isBehind"
   | "replacedBy"
   | "foreignPeers"
   | "requires"
@@ -46,7 +47,7 @@ export function statusOf(
   const { membership } = status;
   const withheld = raft.voteWithheld();
   const meta = readMeta(tables);
-  const matchIndexes = new Map(raft.progress().map(({ id, matchIndex }) => [id, matchIndex]));
+  const progress = new Map(raft.progress().map((member) => [member.id, member]));
   return {
     ...rest,
     storeId: meta.storeId,
@@ -70,7 +71,7 @@ export function statusOf(
     stateBytesMax: meta.quotaBytes,
     pastBytes: meta.pastBytes,
     members: membersOf(membership).map((id) =>
-      memberStatus(id, { status, tables, matchIndex: matchIndexes.get(id) ?? null }),
+      memberStatus(id, { raft, tables, progress: progress.get(id) }),
     ),
     joint: membership.votersOutgoing.length > 0,
     removed: membership.removed,
@@ -91,19 +92,20 @@ export function stalenessMs(
 function memberStatus(
   id: NodeId,
   known: {
-    readonly status: RaftStatus;
+    readonly raft: RaftView;
     readonly tables: TableReader;
-    readonly matchIndex: LogIndex | null;
+    readonly progress: MemberProgress | undefined;
   },
 ): MemberStatus {
-  const { status, tables, matchIndex } = known;
-  const { membership, lastIndex } = status;
+  const { raft, tables, progress } = known;
+  const { membership, lastIndex } = raft.status;
   return {
     id,
     address: own(membership.addresses, id) ?? { peerUrl: "", apiUrl: "" },
     kind: kindOf(membership, id),
-    matchIndex,
-    lagEntries: matchIndex === null ? null : lastIndex - matchIndex,
+    matchIndex: progress?.matchIndex ?? null,
+    lagEntries: progress === undefined ? null : lastIndex - progress.matchIndex,
+    isLagging: progress === undefined ? null : isLagging(progress, raft.options),
     // An initial member's version is 0 until it publishes one.
     version: tables.get("nodes", id)?.version || null,
   };

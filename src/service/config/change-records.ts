@@ -36,7 +36,7 @@ export type RecordedChange = {
 export type RecordSummary = ChangeRequestView & { readonly outdated: boolean };
 
 /** `keys` and `changes` have those that the caller may see. */
-export type ChangeRecord = RecordSummary & {
+export type ChangeRequestDetail = RecordSummary & {
   readonly complete: boolean;
   readonly changes: readonly RecordedChange[];
 };
@@ -105,10 +105,10 @@ export async function listRecords(
 }
 
 /** A request with its steps and values. Null if there is none that the caller may see. */
-export async function readChangeRecord(
+export async function readChangeRequestDetail(
   call: CompoundCall,
   id: Revision,
-): Promise<Result<ChangeRecord | null, ServiceError>> {
+): Promise<Result<ChangeRequestDetail | null, ServiceError>> {
   const self = await call.service.read({ kind: "self" }, call.reads());
   if (!self.ok) return self;
   const whole = await findView(call, id);

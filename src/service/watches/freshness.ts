@@ -22,6 +22,11 @@ type Parts = {
   readonly timing: Pick<RaftOptions, "tickMs" | "electionTicks">;
 };
 
+/** A node that cannot complete a ReadIndex within this time is stale. */
+export function staleMsOf({ tickMs, electionTicks }: Parts["timing"]): number {
+  return Math.max(staleMsMin, staleElectionTimeouts * electionTicks * tickMs);
+}
+
 /**
  * Knows whether this node is current, for the clients that wait for changes and would take silence
  * to mean that there are none.
@@ -54,9 +59,8 @@ export class Freshness {
   #wantedAtMs: number | undefined;
 
   constructor(parts: Parts) {
-    const { tickMs, electionTicks } = parts.timing;
     this.#parts = parts;
-    this.#staleMs = Math.max(staleMsMin, staleElectionTimeouts * electionTicks * tickMs);
+    this.#staleMs = staleMsOf(parts.timing);
   }
 
   /** See `KeyholdService.currentForMs`. */

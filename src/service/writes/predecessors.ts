@@ -1,5 +1,5 @@
 import type { Caller } from "../../machine/caller.ts";
-import { hasOutcome } from "../../machine/state/requests.ts";
+import { hasOutcome, rememberedRequest } from "../../machine/state/requests.ts";
 import type { TableWriter } from "../../machine/state/tables.ts";
 
 /** Successors arrive soon after a rejection. One that comes too late waits until its deadline. */
@@ -69,6 +69,11 @@ export class Predecessors {
   isApplied(requestId: string, caller: Caller): boolean {
     const principal = caller.kind === "principal" ? caller.name : undefined;
     return hasOutcome(this.#tables, principal, requestId);
+  }
+
+  /** The principal that has used this id first, if there was one. */
+  firstPrincipalOf(requestId: string): string | undefined {
+    return rememberedRequest(this.#tables, requestId)?.principal;
   }
 
   /** The first predecessor that a write must still wait for. */

@@ -53,6 +53,9 @@ function followsMsOf(timeoutMs: number): number {
   return Math.max(0, Math.round(followsShare * timeoutMs));
 }
 
+/** A UUID of version 4. Plain hexadecimal digits may be a hash, which two clients can share. */
+const randomId = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i;
+
 /** Takes the commands of clients to the log: puts, locks, leases and all others. */
 export class Writer {
   readonly #parts: WriterParts;
@@ -113,6 +116,7 @@ export class Writer {
     const follows = mayFollow ? options.follows : undefined;
     let proposal = 0;
     let outOfOrder = 0;
+    let firstSentBy: string | null | undefined;
     let checked: Checked | undefined;
     let validation: Validation | undefined;
     let mustValidate =
@@ -149,7 +153,15 @@ export class Writer {
         }
 
         // Encode. These bytes are forwarded, replicated, logged and applied.
-        const command = store.encode({ body, caller, origin, request, checked, follows });
+        const command = store.encode({
+          body,
+          caller,
+          origin,
+          request,
+          checked,
+          follows,
+          firstSentBy,
+        });
         if (!command.ok) return this.#finish(command.error, startedAtMs);
 
         // Propose, and wait until this node has applied the entry.
@@ -169,6 +181,10 @@ export class Writer {
           return this.#finish(validation.rejection(), startedAtMs);
         // A schema or a value has changed since, or the first schema had not reached this node.
         mustValidate = error === "checkOutdated";
+        if (error === "requestMismatch" && firstSentBy === undefined) {
+          firstSentBy = this.#senderBeforeSwitch(options);
+          if (firstSentBy !== undefined) continue;
+        }
         if (!mustValidate && error !== "outOfOrder") return this.#finish(result, startedAtMs);
         if (error === "outOfOrder" && ++outOfOrder === outOfOrderMax)
           return this.#finish(overloaded("followsMs", followsMsOf(options.timeoutMs)), startedAtMs);
@@ -177,6 +193,19 @@ export class Writer {
       validation?.release();
       permit.value();
     }
+  }
+
+  /**
+   * While authentication is turned on or off, one attempt of a request may have a principal and the
+   * next none, so their fingerprints differ. Returns the principal of the remembered attempt in that
+   * case, or null if it had none. Only the id shows that both attempts are from one client, so it must
+   * be a random one, as the SDK's are. Two clients could choose the same name.
+   */
+  #senderBeforeSwitch({ caller, requestId }: WriteOptions): string | null | undefined {
+    if (requestId === null || !randomId.test(requestId)) return undefined;
+    const first = this.#parts.store.predecessors.firstPrincipalOf(requestId);
+    if (caller.kind === "anyone") return first;
+    return caller.kind === "principal" && first === undefined ? null : undefined;
   }
 
   hasExecuted({ caller, requestId }: WriteOptions): boolean {

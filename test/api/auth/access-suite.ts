@@ -57,7 +57,7 @@ export function describeAccess(step: number): void {
     expect(Object.keys(samples).sort()).toEqual(contract.operations.map(({ id }) => id).sort());
   });
 
-  test("the matrix has at least 878 cells for operations, and 124 for messages", () => {
+  test("the matrix has at least 878 cells for operations, and 136 for messages", () => {
     const cellsOf = (asked: readonly { readonly permission: string }[]) => ({
       voidTokens: asked.length * Object.keys(voidTokens).length,
       tooLittle: asked.flatMap(({ permission }) => grantsIn(permission)).length,
@@ -66,10 +66,10 @@ export function describeAccess(step: number): void {
     const { voidTokens: invalid, tooLittle, justEnough } = cellsOf(closed);
     expect(invalid + tooLittle + justEnough).toBeGreaterThanOrEqual(878);
     expect({ ...cellsOf(socketSamples), revokedLater: socketSamples.length }).toEqual({
-      voidTokens: 100,
+      voidTokens: 110,
       tooLittle: 4,
-      justEnough: 10,
-      revokedLater: 10,
+      justEnough: 11,
+      revokedLater: 11,
     });
   });
 
@@ -153,6 +153,7 @@ const harmless: Readonly<Record<string, string>> = {
   "watch:ack": "silence",
   "watch:confirm": "silence",
   "watch:close": "ok",
+  "watch:report": "invalid_request",
   // The sample has no calls. socket-calls.test.ts covers their authorization.
   calls: "silence",
   ping: "ok",
@@ -172,7 +173,7 @@ function describeMessage(sample: SocketSample, api: () => GuardedApi): void {
   test("is denied with one permission missing, and allowed with exactly the required ones", async () => {
     for (const grant of needed)
       expect(await outcomeOf(await connected(allBut(grant)), sample)).toBe("permission_denied");
-    expect(["ok", "silence", "not_holder"]).toContain(
+    expect(["ok", "silence", "not_holder", harmless[sample.event]]).toContain(
       await outcomeOf(await connected(needed), sample),
     );
   });

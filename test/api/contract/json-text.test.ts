@@ -27,7 +27,7 @@ test("an unpaired surrogate is rejected in any string, even a shadowed one", () 
     '{"a":"\\ud800","a":"b"}',
     '"\\\\\\ud800"',
   ]) {
-    expect(parse(text).ok, text).toBe(false);
+    expect(parse(text).error?.detail, text).toContain("unpaired surrogate");
   }
   for (const text of [
     '"\\ud83d\\udd11"',
@@ -61,7 +61,7 @@ test("a body is accepted exactly when it has no unpaired surrogate", () => {
 
 test("nesting is limited, and brackets in strings do not count", () => {
   expect(parse(nested(jsonDepthMax)).ok).toBe(true);
-  expect(parse(nested(jsonDepthMax + 1)).ok).toBe(false);
+  expect(parse(nested(jsonDepthMax + 1)).error?.detail).toContain("levels deep");
   expect(parse(JSON.stringify("[".repeat(1_000))).ok).toBe(true);
   expect(parse(JSON.stringify({ '\\"[': '"'.repeat(200), b: "[{\\".repeat(200) })).ok).toBe(true);
   expect(parse(`[${nested(2)},${nested(2)}${`,${nested(2)}`.repeat(500)}]`).ok).toBe(true);
@@ -74,7 +74,9 @@ test("half a million brackets are rejected", () => {
     '{"a":'.repeat(200_000),
     `"${"\\".repeat(1_000_000)}`,
   ]) {
-    expect(parse(text).ok).toBe(false);
+    expect(parse(text).error?.detail).toMatch(
+      text.startsWith('"') ? "not valid JSON" : "levels deep",
+    );
   }
 });
 

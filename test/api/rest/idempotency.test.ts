@@ -117,6 +117,10 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
     await twice({ ...samples.finishJob, body: { fence: runs[0].fence, outcome: "failed" } });
   },
   retryJob: () => twice(samples.retryJob),
+  pauseJob: () => twice(samples.pauseJob),
+  resumeJob: () => twice(samples.resumeJob),
+  triggerJob: () => twice(samples.triggerJob),
+  cancelJob: () => twice(samples.cancelJob),
   deleteJob: () => twice(samples.deleteJob),
   acquireLocks: () =>
     twice({ ...samples.acquireLocks, body: { names: ["n1", "n2"], ttlMs: 60_000 } }),

@@ -20,6 +20,7 @@ import { transcript } from "../../kit/transcript.ts";
 import { describeAccess } from "../auth/access-suite.ts";
 import { describeHostile } from "../http/hostile-suite.ts";
 import { describeBatches } from "./batches/batch-suite.ts";
+import { describeClients } from "./cluster/client-suite.ts";
 import { describeIdentity } from "./cluster/identity-suite.ts";
 import { describeMembers } from "./cluster/member-suite.ts";
 import { describeOps } from "./cluster/ops-suite.ts";
@@ -108,6 +109,7 @@ function describeSuites(): void {
   suite("locks", describeLocks);
   suite("jobs", describeJobs);
   suite("ops", describeOps);
+  suite("clients", describeClients);
   suite("batches", describeBatches);
   suite("server-sent events", describeChanges);
   suite("policies", describePolicies);

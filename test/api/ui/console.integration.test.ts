@@ -14,6 +14,7 @@ test.each([
   "rollouts",
   "activity",
   "jobs",
+  "clients",
   "cluster",
   "admin",
 ])("opening the %s view loads at most 100 kB compressed", (view) => {

@@ -69,6 +69,110 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     expect(await send("GET", name, "")).toMatchObject({ code: "job_not_found" });
   });
 
+  const confirm = async (page, opener: string, action: string, reason = "") => {
+    await button(page, opener).press("Enter");
+    await page.getByLabel("Reason").fill(reason);
+    await button(page.getByRole("dialog"), action).press("Enter");
+    // The result takes the focus, and so would take the next key too.
+    await page.locator("[role=status]:focus").waitFor();
+  };
+  const begin = (name: string, tick: number) =>
+    send("POST", name, "/start", { tick, ttlMs: 600_000, owner: "web-1" });
+
+  test("pauses a job, cancels its run, triggers it and resumes it", async () => {
+    const name = "ops/purge";
+    const schedule = { cron: "0 3 * * *", timeZone: "UTC", nextTick: 4_102_455_600_000 };
+    await run(name, 1_767_495_600_000, undefined, { schedule });
+    await begin(name, 1_767_582_000_000);
+    const page = await site.open("admin", `jobs/${name}`);
+    await button(page, "Cancel run").click();
+    await page.getByText("Later ticks still start").waitFor();
+    await checkLooks(page, "job-cancel");
+    await button(page, "Keep run").click();
+
+    const reason = `${hostile} ${"the purge deletes the wrong rows ".repeat(5)}${"x".repeat(40)}`;
+    await confirm(page, "Pause", "Pause job", reason);
+    await page.getByText(`Paused by admin just now: ${reason}`).waitFor();
+    await confirm(page, "Cancel run", "Cancel run", "wrong rows");
+    await expectRows(page, "Last runs", [
+      [any, "cancelledcancelled by admin: wrong rows", any, any, "web-1", "Retry"],
+      [any, "succeeded", any, any, "web-1", ""],
+    ]);
+    await confirm(page, "Trigger", "Trigger run", "a test");
+    await page.getByText("It waits for a scheduler").waitFor();
+    expect((await send("GET", name, "")).retry).toMatchObject({
+      triggered: true,
+      reason: "a test",
+    });
+    await checkLooks(page, "job-paused");
+    await confirm(page, "Withdraw the request", "Withdraw request");
+    await page.getByText("Withdrew the request.").waitFor();
+    expect((await send("GET", name, "")).retry).toBe(null);
+
+    const list = await site.open("admin", "jobs?q=ops/");
+    await expectRows(list, "Jobs", [
+      [name, `pausedPaused by admin just now: ${reason}`, any, any, "–"],
+    ]);
+    await checkLooks(list, "jobs-paused");
+    const home = await site.open("admin", "home");
+    await home.getByRole("region", { name: "Paused jobs" }).getByText(hostile).waitFor();
+    await checkLooks(home, "home-paused");
+
+    await confirm(page, "Resume", "Resume job");
+    await page.getByText("healthy", { exact: true }).waitFor();
+    expect(await send("GET", name, "")).not.toHaveProperty("paused");
+    const audit = await site.open("admin", "admin/audit?action=jobCancelled");
+    await audit.getByText("Tick and reason: 2026-01-05T03:00:00Z, wrong rows").waitFor();
+  });
+
+  test("does not cancel the successor of the run that its dialog shows", async () => {
+    const { fence } = await begin("moving", 1);
+    const page = await site.open("admin", "jobs/moving");
+    await button(page, "Cancel run").click();
+    await send("POST", "moving", "/finish", { fence, outcome: "succeeded" });
+    await begin("moving", 2);
+    await page.locator("table").getByText("succeeded").waitFor();
+    await button(page.getByRole("dialog"), "Cancel run").click();
+    await page.getByText("Nothing was written").waitFor();
+    expect((await send("GET", "moving", "")).runs[0]).toMatchObject({
+      tick: 2,
+      outcome: "running",
+    });
+  });
+
+  test.each([
+    ["its button", "[...dialog.querySelectorAll('button')].at(-2).click()"],
+    // It does what Escape does, but within the script's own task.
+    ["Escape", "dialog.requestClose()"],
+  ])("opens a dialog right after another was dismissed with %s", async (how, dismiss) => {
+    await begin(`hasty/${how}`, 1);
+    const page = await site.open("admin", `jobs/${encodeURI(`hasty/${how}`)}`);
+    await button(page, "Cancel run").click();
+    await button(page, "Keep run").waitFor();
+    await page.evaluate(`(async () => {
+      const dialog = document.querySelector("dialog");
+      const closed = new Promise((resolve) => dialog.addEventListener("close", resolve));
+      ${dismiss};
+      await null;
+      document.querySelector("header .actions button").click();
+      await closed;
+    })()`);
+    await button(page, "Pause job").click();
+    await page.getByText("Paused the job.").waitFor();
+  });
+
+  test("warns that a broken run starts again, and leads to its cancellation", async () => {
+    await begin("stuck", 1);
+    const page = await site.open("admin", "locks/stuck");
+    await button(page, "Break").click();
+    await page.getByText("its tick starts again").waitFor();
+    await checkLooks(page, "lock-of-job");
+    await page.getByRole("link", { name: "cancel the run" }).click();
+    await confirm(page, "Cancel run", "Cancel run");
+    await page.getByText("Cancelled the run.").waitFor();
+    expect((await send("GET", "stuck", "")).runs[0]).toMatchObject({ cancelled: true });
+  });
+
   test("needs read permission on the lock to show a job, and break permission to change it", async () => {
     await run("team/sync", 1, "no route to host");
     await run("other/sync", 1);
@@ -80,7 +184,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await expectRows(page, "Jobs", [["team/sync", "failing", any, any, any]]);
     await page.getByRole("link", { name: "team/sync" }).click();
     await page.getByText("You need break permission on the lock team/sync").waitFor();
-    for (const name of ["Remove", "Retry tick 1"])
+    for (const name of ["Pause", "Trigger", "Remove", "Retry tick 1"])
       expect(await button(page, name).isDisabled()).toBe(true);
 
     const reader = await site.open("reader", "jobs");

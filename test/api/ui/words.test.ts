@@ -10,7 +10,7 @@ describe("the health of a cluster", () => {
     const status =
       role === "away"
         ? null
-        : ({ role, term, quarantined: false } as NonNullable<NodeView["status"]>);
+        : ({ role, term, quarantined: false, members: [] } as NonNullable<NodeView["status"]>);
     return { id, kind: "voter", apiUrl: "", status };
   };
   const cases = [

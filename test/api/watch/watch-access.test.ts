@@ -229,7 +229,7 @@ test("a socket that renews a lease receives lock notices only while it has permi
   await asAdmin("POST", "/v1/locks/asked/ask", { reason: "why" });
   await knowing.until(() => knowing.of("lock:asked").length === 1);
   expect(await renew(knowing)).toMatchObject({ renewals: [{ releaseAsked: { name: "asked" } }] });
-  expect(await renew(revoked)).toMatchObject({ ok: false });
+  expect(await renew(revoked)).toMatchObject({ error: { code: "unauthenticated" } });
   expect([await renew(other), other.of("lock:asked"), revoked.of("lock:asked")]).toEqual([
     { ok: true, renewals: [{ leaseId, ttlMs: 60_000 }] },
     [],

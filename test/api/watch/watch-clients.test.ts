@@ -307,7 +307,9 @@ describe("leases kept alive over a socket", () => {
     const [keeper, leaver] = [await client(api), await client(api)];
     await leaver.ask("lease:keepalive", { leaseIds: [a] });
     await keeper.ask("lease:keepalive", { leaseIds: [a, "l999999"] });
-    expect(await keeper.ask("lease:keepalive", { leaseIds: [b, c] })).toMatchObject({ ok: false });
+    expect(await keeper.ask("lease:keepalive", { leaseIds: [b, c] })).toMatchObject({
+      error: { detail: "One connection can keep at most 2 leases alive." },
+    });
 
     // The end of this watch shows that the node has seen the socket close.
     const { watches } = api.service.status();

@@ -1,4 +1,4 @@
-/** Compares what applications get from each system. docs/benchmarks.md explains the method. */
+/** Compares what applications get from each system. test/bench/README.md explains the method. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import {
+  type ClientPage,
   createClient,
   type KeyholdClient,
   pagesOf,
@@ -26,6 +27,8 @@ export type ClusterOptions = {
   readonly principals: number;
   readonly learners?: number;
   readonly dataDir?: string;
+  /** The `keyhold` command of the voters' first start. Default: that of this checkout. */
+  readonly main?: string;
 };
 
 /** `syncs` counts from the start of the node's process. */
@@ -41,12 +44,14 @@ export type FleetCluster = AsyncDisposable & {
   /** The fencing token of each held lock. */
   readonly fences: () => Promise<ReadonlyMap<string, number>>;
   readonly metrics: (node: SystemNode) => Promise<NodeMetrics>;
+  /** Reads the whole list of clients. etcd has none. */
+  readonly clients?: () => Promise<readonly ClientPage[]>;
 };
 
 const operatorMsMax = 60_000;
 
 export async function startKeyhold(options: ClusterOptions): Promise<FleetCluster> {
-  const { tls, auth, learners = 0, dataDir } = options;
+  const { tls, auth, learners = 0, dataDir, main } = options;
   const environment = {
     KEYHOLD_LOG_LEVEL: "warn",
     KEYHOLD_AUTH: auth ? "required" : "off",
@@ -55,7 +60,7 @@ export async function startKeyhold(options: ClusterOptions): Promise<FleetCluste
   };
   if (dataDir !== undefined) mkdirSync(dataDir, { recursive: true });
   const kept = dataDir === undefined ? {} : { dataDir, keepData: true };
-  const cluster = await TestCluster.start({ tls, environment, ...kept });
+  const cluster = await TestCluster.start({ tls, environment, main, ...kept });
   let admin: KeyholdClient | undefined;
   const dispose = () => {
     admin?.close();
@@ -83,6 +88,13 @@ export async function startKeyhold(options: ClusterOptions): Promise<FleetCluste
         return retried(`put ${key}`, () => unwrap(client.config.put(key, value, { requestId })));
       },
       fences: () => retried("list the locks", () => keyholdFences(client)),
+      clients: async () => {
+        const pages: ClientPage[] = [];
+        const read = (next: object) =>
+          client.cluster.clients({ prefix: configPrefix, limit: 1_000, ...next });
+        for await (const page of pagesOf(read)) pages.push(unwrap(page));
+        return pages;
+      },
       metrics: ({ url }) =>
         scrape(url, headers, {
           watches: "keyhold_watches",

@@ -16,8 +16,13 @@ const connectingMax = 16;
 /** A connection that a node has not answered by then lets the next one start. */
 const connectingMsMax = 250;
 
-/** Spreads all later connections over loopback source addresses, and paces their handshakes. */
-export function spreadConnections(tally: Tally): void {
+/**
+ * Spreads all later connections over loopback source addresses, and paces their handshakes. Returns
+ * a function for the bytes that they have sent, before encryption.
+ */
+export function spreadConnections(tally: Tally): () => number {
+  const open = new Set<Socket>();
+  let closedBytes = 0;
   const { connect } = Socket.prototype;
   const waiting: { readonly socket: Socket; readonly begin: () => void }[] = [];
   let connecting = 0;
@@ -43,6 +48,11 @@ export function spreadConnections(tally: Tally): void {
   };
   let opened = 0;
   Socket.prototype.connect = function (this: Socket, ...args) {
+    open.add(this);
+    this.once("close", () => {
+      open.delete(this);
+      closedBytes += this.bytesWritten;
+    });
     // `net.connect` passes its arguments in an array.
     const [options] = args.flat();
     const localAddress = `127.0.0.${2 + (opened++ % addresses)}`;
@@ -60,6 +70,7 @@ export function spreadConnections(tally: Tally): void {
     const { request } = message as { readonly request: ClientRequest };
     if (request.path === "/v1/watch") tally.count("eventStreams");
   });
+  return () => [...open].reduce((sum, socket) => sum + socket.bytesWritten, closedBytes);
 }
 
 /**

@@ -97,6 +97,6 @@ async function measure(system: System, options: FanOutOptions): Promise<Figures>
   };
 }
 
-function cpuMsOf({ nodes }: PhaseCosts): number {
+export function cpuMsOf({ nodes }: PhaseCosts): number {
   return 1000 * nodes.reduce((sum, node) => sum + node.cpuSeconds, 0);
 }

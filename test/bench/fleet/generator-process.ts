@@ -14,7 +14,7 @@ const readinessCheckMs = 100;
 
 const tally = new Tally();
 const fences: Record<string, () => number | undefined> = {};
-spreadConnections(tally);
+const sentBytes = spreadConnections(tally);
 const stalls = monitorEventLoopDelay({ resolution: 50 });
 stalls.enable();
 
@@ -63,6 +63,8 @@ function respondTo(command: Command): unknown {
       return tally.require(command.mark, command.acknowledgedAtMs);
     case "progress":
       return progress(command.mark);
+    case "bytes":
+      return sentBytes();
     case "arrivals":
       return tally.arrivedAtMs;
     case "stall": {

@@ -17,6 +17,7 @@ export type Command =
   | { readonly kind: "require"; readonly mark: number; readonly acknowledgedAtMs: number }
   | { readonly kind: "progress"; readonly mark: number }
   | { readonly kind: "arrivals" }
+  | { readonly kind: "bytes" }
   | { readonly kind: "stall" }
   | { readonly kind: "fences" };
 
@@ -33,8 +34,9 @@ const script = fileURLToPath(import.meta.url).replace(/generators\.(\w+)$/, "gen
 export class Generators {
   readonly #processes: readonly GeneratorProcess[];
 
-  constructor(processes: number) {
-    this.#processes = Array.from({ length: processes }, () => new GeneratorProcess());
+  /** `sdk` is the `index.js` of another SDK than this checkout's. */
+  constructor(processes: number, sdk?: string) {
+    this.#processes = Array.from({ length: processes }, () => new GeneratorProcess(sdk));
   }
 
   async start({ kind, plans, surge: total }: Share): Promise<void> {
@@ -76,6 +78,12 @@ export class Generators {
     return Math.max(...(await this.#ask<number>(() => ({ kind: "stall" }))));
   }
 
+  /** What all applications have sent so far, before encryption. */
+  async sentBytes(): Promise<number> {
+    const all = await this.#ask<number>(() => ({ kind: "bytes" }));
+    return all.reduce((sum, bytes) => sum + bytes, 0);
+  }
+
   cpuSeconds(): number {
     return this.#processes.reduce((sum, { child }) => sum + cpuSecondsOf(child.pid ?? 0), 0);
   }
@@ -91,10 +99,11 @@ export class Generators {
 
 /** Responses arrive in the order of their commands. */
 class GeneratorProcess {
-  readonly child: ChildProcess = fork(script);
+  readonly child: ChildProcess;
   readonly #waiting: { resolve(response: unknown): void; reject(error: Error): void }[] = [];
 
-  constructor() {
+  constructor(sdk: string | undefined) {
+    this.child = fork(script, { env: { ...process.env, ...(sdk && { FLEET_SDK: sdk }) } });
     this.child.on("message", ({ response }) => this.#waiting.shift()?.resolve(response));
     this.child.on("exit", (code, signal) => {
       for (const { reject } of this.#waiting.splice(0))

@@ -14,14 +14,15 @@ afterEach(() => {
 /** The upgrade request and the unmasked messages of a client's WebSocket. */
 function decode(sent: Buffer) {
   let position = sent.indexOf("\r\n\r\n") + 4;
-  const request = sent.toString("latin1", 0, position).replace(/Key: \S+/, "Key: KEY");
+  const withoutId = (text: string) => text.replace(/id=[\w-]+&/, "id=ID&");
+  const request = withoutId(sent.toString("latin1", 0, position).replace(/Key: \S+/, "Key: KEY"));
   const messages = [];
   while (position < sent.length) {
     const short = sent[position + 1] & 127;
     const start = position + (short === 126 ? 8 : 6);
     const end = start + (short === 126 ? sent.readUInt16BE(position + 2) : short);
     const payload = sent.subarray(start, end).map((byte, at) => byte ^ sent[start - 4 + (at % 4)]);
-    if (sent[position] === 0x81) messages.push(payload.toString());
+    if (sent[position] === 0x81) messages.push(withoutId(payload.toString()));
     position = end;
   }
   return { request: request.split("\r\n").sort(), messages };
@@ -66,11 +67,12 @@ test("a light socket and a minimal application send a node what the SDK's own so
     }
     const { request, messages } = recorded;
     write.mockRestore();
-    // How often a message repeats, and whether the first one names the lease, depends on timing.
+    expect(messages).toContainEqual(expect.stringContaining('"report":{"revision":'));
+    // How often a message repeats, and which one names the lease or has a report, depends on timing.
     // So do pings, and whether the first call on the socket is the acquire or a renewal.
     const kinds = messages
       .filter((text) => !text.includes('["ping"'))
-      .map((text) => text.replace(/,"leaseIds":\[.+?\]/, ""))
+      .map((text) => text.replace(/,"leaseIds":\[.+?\]/, "").replace(/,"report":\{.+?\}/, ""))
       .map((text) => text.replace(/\[\{\\"id\\":.*(acquireLock|keepAliveLease).*\}\]/, "[CALL]"));
     return { request, messages: [...new Set(kinds)].sort() };
   };

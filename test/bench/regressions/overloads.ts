@@ -5,7 +5,7 @@ import { generatorCommand, LoadGenerator } from "../recovery/generator.ts";
 import { type Stage, signalAll, ttlSeconds, twoCores, untilNormal } from "../recovery/recovery.ts";
 import { windowSeconds } from "../recovery/timeline.ts";
 import { type Build, startSite } from "./site.ts";
-import { type Figures, failedShareMax } from "./verdict.ts";
+import { type Figures, slowSecondsMax as waitSeconds } from "./verdict.ts";
 
 export type Overload = {
   readonly name: string;
@@ -54,13 +54,8 @@ export const overloads: readonly Overload[] = [
   },
 ];
 
-const waitSeconds = 12;
 /** Between two troubles, so that a saturated generator catches up. */
 const lightRate = 50;
-
-export function hasFailed({ calls, failed, lost, seconds }: Figures): boolean {
-  return failed > failedShareMax * calls || lost > 0 || seconds > waitSeconds;
-}
 
 /**
  * Repeats the trouble on a new cluster, from `first` on with more load each time, until `isLast`.

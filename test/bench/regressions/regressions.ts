@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { keyholdMain, projectRoot } from "../../kit/test-node.ts";
 import { builtRelease } from "../../upgrade/releases.ts";
 import { describeMachine } from "../compare/machine.ts";
-import { hasFailed, type Overload, overloads, raiseLoad } from "./overloads.ts";
+import { type Overload, overloads, raiseLoad } from "./overloads.ts";
 import { Report } from "./report.ts";
 import { type Scenario, scenarios, warmUp } from "./scenarios.ts";
 import { type Build, startSite } from "./site.ts";
-import { overloadMargins } from "./verdict.ts";
+import { type Figures, hasFailed, overloadMargins, type Pair } from "./verdict.ts";
 
 type Options = {
   readonly against: string;
@@ -49,14 +49,14 @@ async function compareScenarios(builds: Builds, chosen: Scenario[], report: Repo
   await using candidate = await startSite(builds.candidate);
   for (const site of [release, candidate]) await warmUp.run(site);
 
-  for (const { name, run, margins } of chosen) {
-    const inOrder = async () => ({ release: await run(release), candidate: await run(candidate) });
-    const reversed = async () => ({ candidate: await run(candidate), release: await run(release) });
-    await report.compare(name, margins, [inOrder, reversed, inOrder]);
-  }
+  for (const { name, run, margins } of chosen)
+    await report.compare(name, margins, inTurns({ release, candidate }, run));
 }
 
-/** The candidate can be worse only at a load that it fails, so the release skips the lower ones. */
+/**
+ * The candidate can be worse only at a load that it fails, so the release skips the lower ones. The
+ * search for that load wears its cluster, so its figures are not compared.
+ */
 async function compareOverload(
   builds: Builds,
   overload: Overload,
@@ -71,20 +71,24 @@ async function compareOverload(
   let { load, figures } = await raiseFrom(first);
   while (!hasFailed(figures))
     ({ load, figures } = await raiseFrom(Math.ceil(load * overload.step)));
-  const run = async (build: Build, at: number) =>
-    (await raiseLoad(build, overload, at, () => true)).figures;
-  const release = await run(builds.release, load);
-  // At its limit a build fails by chance. One step higher, an equal release fails too.
-  const higher = Math.ceil(load * overload.step);
-  // A build may connect ahead of a trouble or during it, so each application has two to spare.
-  const connections = { factor: 2, plus: 2 * overload.usual(higher).applications };
-  await report.compare(`${overload.name}-${load}`, { ...overloadMargins, connections }, [
-    async () => ({ release, candidate: figures }),
-    async () => ({
-      release: await run(builds.release, higher),
-      candidate: await run(builds.candidate, higher),
-    }),
-  ]);
-  if (load === first && hasFailed(release))
-    throw new Error(`both builds fail the first load; lower --${overload.option}`);
+
+  for (; ; load = Math.ceil(load * overload.step)) {
+    const run = async (build: Build) =>
+      (await raiseLoad(build, overload, load, () => true)).figures;
+    // A build may connect ahead of a trouble or during it, so each application has two to spare.
+    const connections = { factor: 2, plus: 2 * overload.usual(load).applications };
+    const margins = { ...overloadMargins, connections };
+    const rounds = inTurns(builds, run);
+    if (await report.compareOverload(`${overload.name}-${load}`, margins, rounds)) return;
+  }
+}
+
+/** Three pairs of runs, in alternating order. */
+function inTurns<Side>(
+  { release, candidate }: { readonly release: Side; readonly candidate: Side },
+  run: (side: Side) => Promise<Figures>,
+): readonly (() => Promise<Pair>)[] {
+  const inOrder = async () => ({ release: await run(release), candidate: await run(candidate) });
+  const reversed = async () => ({ candidate: await run(candidate), release: await run(release) });
+  return [inOrder, reversed, inOrder];
 }

@@ -48,9 +48,43 @@ test("one round within the margins clears a candidate, unless two were far beyon
   ]);
 });
 
-test("an overload that fails calls in one round and loses locks in the next is worse", async () => {
-  const verdict = await verdictOf([{ failed: 42 }, { failed: 19, lost: 73 }], overloadMargins);
-  expect(verdict).toEqual([1, "put is WORSE: failed calls, lost locks"]);
+/** Whether the load has decided, the exit code and the summary. */
+async function overloadVerdictOf(ofRelease, ofCandidate) {
+  const lines: string[] = [];
+  const report = new Report("9a94b97e", (line) => lines.push(line));
+  const rounds = ofRelease.map((result, round) => async () => ({
+    release: { ...usual, ...result },
+    candidate: { ...usual, ...ofCandidate[round] },
+  }));
+  const isDecided = await report.compareOverload("pause", overloadMargins, rounds);
+  expect(lines.filter((line) => line.includes("3000 / 3000"))).toHaveLength(3);
+  return [isDecided, report.end(), lines.at(-1)?.trim()];
+}
+
+const withstood = [{}, {}, {}];
+
+test("an overload that only the candidate fails, in every run and in any way, is worse", async () => {
+  const results = [{ failed: 42 }, { failed: 19, lost: 73 }, { seconds: 17 }];
+  expect(await overloadVerdictOf(withstood, results)).toEqual([
+    true,
+    1,
+    "pause is WORSE: failed calls, lost locks, duration",
+  ]);
+});
+
+test("an overload that the release withstands and the candidate sometimes does needs more load", async () => {
+  for (const results of [withstood, [{ lost: 9 }, {}, { lost: 9 }]])
+    expect(await overloadVerdictOf(withstood, results)).toEqual([false, ...passed]);
+});
+
+test("an overload that both builds fail is reported, and not judged", async () => {
+  const [few, many] = [{ lost: 1 }, { lost: 900 }];
+  expect(await overloadVerdictOf([{}, few, {}], [many, many, many])).toEqual([
+    true,
+    0,
+    "pause CANNOT BE JUDGED: the machine is saturated, and the builds failed in 1 / 3 of 3 runs\nNo other program is clearly worse.",
+  ]);
+  expect(await overloadVerdictOf([{}, few, {}], withstood)).toEqual([true, ...passed]);
 });
 
 test("an intended difference passes only for its release, program, measure and size", async () => {

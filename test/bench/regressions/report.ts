@@ -1,6 +1,6 @@
 /** Prints the figures of both builds side by side, and collects the findings. */
-import { intendedDifferences } from "./intended.ts";
-import { type Figures, type Margins, type Pair, worseIn } from "./verdict.ts";
+import { type Intended, intendedDifferences } from "./intended.ts";
+import { type Figures, hasFailed, type Margins, type Pair, worseIn } from "./verdict.ts";
 
 const columns: Readonly<Record<string, (figures: Figures) => number | string | undefined>> = {
   Calls: ({ calls }) => calls,
@@ -16,6 +16,7 @@ const columns: Readonly<Record<string, (figures: Figures) => number | string | u
 export class Report {
   readonly #print: (line: string) => void;
   readonly #findings: string[] = [];
+  readonly #unjudged: string[] = [];
   readonly #release: string;
 
   constructor(release: string, print: (line: string) => void) {
@@ -37,9 +38,7 @@ export class Report {
     margins: Partial<Margins> | undefined,
     rounds: readonly (() => Promise<Pair>)[],
   ): Promise<void> {
-    const intended = intendedDifferences.filter(
-      ({ release, programs }) => release === this.#release && programs.includes(name),
-    );
+    const intended = this.#intendedFor(name);
     const pairs: Pair[] = [];
     const worse = (times = 1) => worseIn(pairs, margins, times, intended);
     for (const round of rounds) {
@@ -53,6 +52,36 @@ export class Report {
       if (pairs.length > 1 && worse(2).length > 0) break;
     }
     this.#find(`${name} is WORSE: ${worse().join(", ")}`);
+  }
+
+  /**
+   * Runs every round of an overload. Once the release fails too, the machine is saturated, and
+   * chance decides which build does better. Returns false if only a higher load can tell.
+   */
+  async compareOverload(
+    name: string,
+    margins: Partial<Margins>,
+    rounds: readonly (() => Promise<Pair>)[],
+  ): Promise<boolean> {
+    const pairs: Pair[] = [];
+    for (const round of rounds) {
+      const pair = await round();
+      pairs.push(pair);
+      this.row(pairs.length === 1 ? `${name}, new clusters` : "  again", pair);
+    }
+    const failures = (side: keyof Pair) => pairs.filter((pair) => hasFailed(pair[side])).length;
+    if (failures("release") === 0) {
+      const worse = worseIn(pairs, margins, 1, this.#intendedFor(name));
+      if (worse.length > 0) this.#find(`${name} is WORSE: ${worse.join(", ")}`);
+      return worse.length > 0;
+    }
+    if (failures("candidate") > 0) {
+      const counts = `${failures("release")} / ${failures("candidate")} of ${pairs.length} runs`;
+      const note = `${name} CANNOT BE JUDGED: the machine is saturated, and the builds failed in ${counts}`;
+      this.#unjudged.push(note);
+      this.#print(`    ${note}`);
+    }
+    return true;
   }
 
   row(name: string, pair: Partial<Pair>): void {
@@ -75,8 +104,15 @@ export class Report {
 
   /** Returns the exit code. */
   end(): number {
-    this.#print(`\n${this.#findings.join("\n") || "No program is clearly worse."}`);
+    const passed = `No ${this.#unjudged.length > 0 ? "other " : ""}program is clearly worse.`;
+    this.#print(["", ...this.#unjudged, this.#findings.join("\n") || passed].join("\n"));
     return this.#findings.length > 0 ? 1 : 0;
+  }
+
+  #intendedFor(name: string): readonly Intended[] {
+    return intendedDifferences.filter(
+      ({ release, programs }) => release === this.#release && programs.includes(name),
+    );
   }
 
   #find(finding: string): void {

@@ -43,8 +43,13 @@ const usualMargins: Margins = {
   exit: { factor: 2, plus: 0.5 },
 };
 
-/** A build that fails a larger share of its calls has not withstood an overload. */
-export const failedShareMax = 0.01;
+const failedShareMax = 0.01;
+export const slowSecondsMax = 12;
+
+/** Whether a build has not withstood an overload. */
+export function hasFailed({ calls, failed, lost, seconds }: Figures): boolean {
+  return failed > failedShareMax * calls || lost > 0 || seconds > slowSecondsMax;
+}
 
 /** At the limit of a machine, the runs of one build differ widely. */
 export const overloadMargins: Partial<Margins> = {

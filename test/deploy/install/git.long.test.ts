@@ -17,7 +17,7 @@ test("a project that installs the git URL gets a working CLI and SDK", {
   timeout: installTimeoutMs,
 }, async () => {
   const project = emptyProject();
-  await npm(project, "install", (await freshClone()).url);
+  await npm(project, "install", "--allow-git=root", (await freshClone()).url);
   const cli = join(project, "node_modules/.bin/keyhold");
   const endpoints = await startCluster(cli);
   await expectCliToWork(cli, endpoints);

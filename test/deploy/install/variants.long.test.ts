@@ -18,7 +18,7 @@ afterEach(cleanUp);
 
 async function expectGlobalInstallToWork(cwd: string, source: string): Promise<void> {
   const prefix = temporaryDirectory();
-  await npm(cwd, "install", "--global", "--prefix", prefix, source);
+  await npm(cwd, "install", "--global", "--prefix", prefix, "--allow-git=all", source);
   const cli = join(prefix, "bin/keyhold");
   await expectCliToWork(cli, await startCluster(cli));
 }
@@ -30,7 +30,13 @@ describe("installation", { timeout: installTimeoutMs }, () => {
 
   test("a tarball packed from the git URL installs globally", async () => {
     const directory = temporaryDirectory();
-    const tarball = await run(directory, ["npm", "pack", "--silent", (await freshClone()).url]);
+    const tarball = await run(directory, [
+      "npm",
+      "pack",
+      "--silent",
+      "--allow-git=all",
+      (await freshClone()).url,
+    ]);
     await expectGlobalInstallToWork(directory, tarball.trim());
   });
 

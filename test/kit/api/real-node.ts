@@ -138,7 +138,6 @@ function driverOptions(id: NodeId) {
       uncommittedBytesMax: 32 * MIB,
       applyBytesMax: 4 * MIB,
       applyLagEntriesMax: 10_000,
-      promoteLagEntriesMax: 100,
       leasePromiseMs: 0,
       earlierPromiseMs: 0,
     },

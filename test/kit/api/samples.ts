@@ -47,6 +47,10 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   startJob: { method: "POST", path: "/v1/jobs/j/start", body: { tick: 1, ttlMs: 60_000 } },
   finishJob: { method: "POST", path: "/v1/jobs/j/finish", body: { fence: 1, outcome: "failed" } },
   retryJob: { method: "POST", path: "/v1/jobs/j/retry", body: {} },
+  pauseJob: { method: "POST", path: "/v1/jobs/j/pause", body: {} },
+  resumeJob: { method: "POST", path: "/v1/jobs/j/resume", body: {} },
+  triggerJob: { method: "POST", path: "/v1/jobs/j/trigger", body: {} },
+  cancelJob: { method: "POST", path: "/v1/jobs/j/cancel", body: {} },
   deleteJob: { method: "DELETE", path: "/v1/jobs/j" },
   acquireLocks: { method: "POST", path: "/v1/acquire", body: { names: ["n1", "n2"], ttlMs: 1000 } },
   keepAliveLeases: { method: "POST", path: "/v1/keepalive", body: { leaseIds: ["l1"] } },
@@ -111,6 +115,7 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   runTransaction: { method: "POST", path: "/v1/txn", body: {} },
   getCluster: { method: "GET", path: "/v1/cluster" },
   listNodes: { method: "GET", path: "/v1/cluster/nodes" },
+  listClients: { method: "GET", path: "/v1/clients" },
   addMember: { method: "POST", path: "/v1/cluster/members", body: learner },
   updateMember: {
     method: "PATCH",

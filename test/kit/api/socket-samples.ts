@@ -30,6 +30,7 @@ const samples: Readonly<
   ping: { payload: {} },
   "watch:ack": { payload: { watchId: "w" } },
   "watch:confirm": { payload: { watchId: "w", leaseIds: ["l1"] } },
+  "watch:report": { payload: { watchId: "w", report: { revision: 1 } } },
   "watch:close": { payload: { watchId: "w" } },
   "lease:keepalive": { payload: { leaseIds: ["l1"] } },
   "lock:acquire": { payload: { name: hold.name, ttlMs: 60_000 } },

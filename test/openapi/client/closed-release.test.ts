@@ -6,5 +6,5 @@ test("a release at a silent node continues for two seconds after the client is c
   const releasing = (await acquire()).release();
   await run(100);
   client.close();
-  expect([(await finish(releasing)).ok, nowMs()]).toEqual([false, 2_100]);
+  expect([(await finish(releasing)).error?.code, nowMs()]).toEqual(["aborted", 2_100]);
 });

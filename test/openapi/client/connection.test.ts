@@ -514,7 +514,7 @@ describe("a silent endpoint costs one timeout", () => {
     sockets[0].send("close", "transport close");
     const read = client.config.get("k", { timeoutMs: 3_000 });
     await pass(2_500);
-    expect(await Promise.race([read, "waiting"])).toMatchObject({ ok: false });
+    expect(await Promise.race([read, "waiting"])).toMatchObject({ error: { code: "unreachable" } });
   });
 
   test("after another silent one", async () => {

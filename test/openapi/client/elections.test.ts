@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import {
   type ElectionItem,
   KeyholdError,
@@ -256,14 +256,63 @@ test("a leader with a rejected write is aborted while its release gets no respon
   expect((await finish(leading)).error.code).toBe("aborted");
 });
 
+/** The errors have the fields of axios 1.23, got 14.6, node-fetch 3.3 and Node.js. */
+const axios = (signal) => Object.assign(named("CanceledError"), { config: { signal } });
+const got = (signal) => Object.assign(named("AbortError"), { options: { signal } });
+const node = (signal) => Object.assign(named("AbortError"), { cause: signal.reason });
+const wrapped = (cause) => new Error("the checkpoint was not saved", { cause });
+const timedOut = AbortSignal.abort(new DOMException("", "TimeoutError"));
+
+describe.each([
+  ["a shutdown", ({ client }) => client.shutdown(), "aborted"],
+  ["a loss", expire, "again"],
+])("after %s", (_, end, usual) => {
+  test.each([
+    ["hides", "the reason of its signal", (own) => own.reason],
+    ["hides", "axios with its signal", axios],
+    ["hides", "got with its signal", got],
+    ["hides", "axios with a signal that follows its own", (own) => axios(AbortSignal.any([own]))],
+    ["hides", "a wrapped error of Node.js with its signal", (own) => wrapped(node(own))],
+    ["warns of", "node-fetch", () => named("AbortError")],
+    ["warns of", "a wrapped error of openai", () => wrapped(new APIUserAbortError())],
+    ["warns of", "axios with a signal without a reason", () => axios(AbortSignal.abort())],
+    ["warns of", "Node.js with a signal without a reason", () => node(AbortSignal.abort())],
+    ["warns of", "got with another reason", () => got(AbortSignal.abort("stop"))],
+    ["warns of", "Node.js with another reason", () => node(AbortSignal.abort(new Error("lost")))],
+    ["rethrows", "an object without a class", () => Object.create(null)],
+    ["rethrows", "a timeout of axios", () => axios(timedOut)],
+    ["rethrows", "a timeout of Node.js", () => node(timedOut)],
+    ["rethrows", "a wrapped timeout of Node.js", () => wrapped(node(timedOut))],
+  ])("a leader %s %s", async (expected, _, errorOf) => {
+    const world = withScript({});
+    let error: unknown;
+    const leading = world.client.elections.lead("x", terms, (hold) => {
+      if (error !== undefined) return "again";
+      void end(world);
+      error = errorOf(hold.signal);
+      throw error;
+    });
+    const outcome = await world.finish(leading).then(
+      (led) => led.value ?? led.error.code,
+      (thrown) => thrown,
+    );
+    expect(outcome).toBe(expected === "rethrows" ? error : usual);
+    expect(world.warnings.filter((text) => text.includes("threw"))).toEqual(
+      expected === "warns of"
+        ? [expect.stringMatching(/threw \w+ after an abort that may not/)]
+        : [],
+    );
+  });
+});
+
 test("a shutdown that cancels a request ends a leader quietly, but locks.using rethrows", async () => {
   const error = named("CanceledError");
   const outcomes = [];
   for (const pick of [(client) => client.elections.lead, (client) => client.locks.using]) {
     const { client, finish, warnings } = withScript({});
-    const ended = pick(client)("x", terms, () => {
+    const ended = pick(client)("x", terms, ({ signal }) => {
       void client.shutdown();
-      throw error;
+      throw Object.assign(error, { config: { signal } });
     });
     outcomes.push(
       await finish(ended).then(
@@ -280,11 +329,11 @@ test("a leader's warning names the error that it swallows, also in its last term
   const world = withScript({});
   const stop = new AbortController();
   const invalid = new KeyholdError({ code: "invalid_value", detail: "secret" });
-  const errors = [invalid, named("AbortError"), sdkError("frozen")];
-  const leading = world.client.elections.lead("x", { ...terms, signal: stop.signal }, () => {
+  const errors = [() => invalid, axios, () => sdkError("frozen")];
+  const leading = world.client.elections.lead("x", { ...terms, signal: stop.signal }, (hold) => {
     expire(world);
     if (errors.length === 1) stop.abort();
-    throw errors.shift();
+    throw errors.shift()(hold.signal);
   });
   await world.finish(leading);
   expect(world.warnings.map((text) => [/tries again/.test(text), text.split("threw ")[1]])).toEqual(

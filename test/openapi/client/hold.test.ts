@@ -346,7 +346,7 @@ describe("release", () => {
     const { node, hold } = await acquire(() =>
       failures-- > 0 ? problem(500, "internal") : released,
     );
-    expect((await hold.release()).ok).toBe(false);
+    expect((await hold.release()).error?.code).toBe("internal");
     expect((await hold.release()).ok).toBe(true);
     const ids = node.received
       .filter((received) => received.path.endsWith("release"))

@@ -187,7 +187,7 @@ test("all connections of a client share one TLS context", async () => {
   });
   onTestFinished(() => client.close());
   const live = client.config.live("");
-  expect((await client.leases.list()).ok).toBe(false);
+  expect((await client.leases.list()).error?.code).toBe("unreachable");
   await expect.poll(() => live.status.lastError).not.toBe(null);
   expect(created.mock.calls.filter(([options]) => options?.ca === ca)).toHaveLength(1);
 });

@@ -29,6 +29,10 @@ export class Replicas {
     this.#given = given;
   }
 
+  get nowMs(): number {
+    return this.#nowMs;
+  }
+
   /** The errors since the last call, as owner and code. */
   reported(): string[] {
     return this.errors.splice(0).map(({ owner, code }) => `${owner} ${code}`);

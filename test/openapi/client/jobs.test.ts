@@ -172,7 +172,13 @@ describe("a schedule", { timeout: 60_000 }, () => {
     const { client } = replicas.connect();
     client.jobs.schedule(name, { cron: "@hourly" }, () => Promise.reject(new Error("no disk")));
     await goTo("12:00:01");
-    expect(replicas.warnings).toEqual([`tick 2021-03-01T12:00:00Z of job ${name} failed: no disk`]);
+    expect(replicas.warnings.map((warning) => warning.split("\n").slice(0, 3))).toEqual([
+      [
+        `tick 2021-03-01T12:00:00Z of job ${name} failed: no disk`,
+        "  Error: no disk",
+        expect.stringContaining("jobs.test.ts"),
+      ],
+    ]);
   });
 
   test("reports the ticks that a long run blocks, and starts the latest when it ends", async () => {
@@ -726,13 +732,15 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   test("warns of missed ticks, and of an earlier tick that fails again", async () => {
     const { replicas, admin, name, goTo } = setUp("12:00");
     const call = () =>
-      replicas.connect().client.jobs.run(name, { cron: "@hourly" }, () => Promise.reject("down"));
+      replicas
+        .connect()
+        .client.jobs.run(name, { cron: "@hourly" }, () => Promise.reject(new Error("down")));
     await call();
     await must(admin.jobs.retry(name));
     await goTo("15:00");
     await call();
     expect(replicas.warnings).toEqual([
-      expect.stringMatching(/T12:00.* failed: down$/),
+      expect.stringMatching(/T12:00.* failed: down\n {2}Error: down\n +at /),
       expect.stringMatching(/no host ran: 2$/),
     ]);
   });

@@ -55,7 +55,7 @@ test.each([
 ])("%s says nothing about the node", async (_, call, reason, afterMs) => {
   const { nodes, within } = await start(1, "rest");
   nodes.a.commitMs = 1_800;
-  for (const _ of [1, 2]) expect((await within(afterMs, call, reason)).ok).toBe(false);
+  for (const _ of [1, 2]) expect((await within(afterMs, call, reason)).error?.code).toBe("aborted");
 });
 
 test("short deadlines on slow nodes open no further socket", async () => {

@@ -288,14 +288,14 @@ describe("the outcome without a response", () => {
       contentType: "text/html",
     });
     const [first, second] = await startNodes(
-      () => page(502),
+      (_, count) => page(count === 1 ? 502 : 404),
       () => page(404),
     );
     const result = await clientOf([first as FakeNode, second as FakeNode]).config.get("k");
     expect(result.ok ? undefined : result.error).toEqual({
       code: "bad_response",
       status: 404,
-      detail: expect.stringContaining(`${second?.url} returned HTTP 404`),
+      detail: expect.stringContaining("returned HTTP 404"),
     });
   });
 });
@@ -387,8 +387,8 @@ describe("deadlines", () => {
     const result = client.config.get("k");
     await until("the attempt", () => node?.received.length === 1);
     client.close();
-    expect((await result).ok).toBe(false);
-    expect((await client.config.get("k")).ok).toBe(false);
+    expect((await result).error?.code).toBe("aborted");
+    expect((await client.config.get("k")).error?.code).toBe("aborted");
     expect(node?.received).toHaveLength(1);
   });
 });

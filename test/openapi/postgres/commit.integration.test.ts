@@ -95,7 +95,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
         // This occupies the only session that has seen a claim.
         await other.query("BEGIN");
       });
-      expect(done.ok).toBe(false);
+      expect(done.error?.detail).toContain("has ended the transaction itself");
       expect([done.error.code, await payments()]).not.toEqual(["postgres_failed", ["a"]]);
     },
   );

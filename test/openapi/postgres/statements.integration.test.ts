@@ -215,6 +215,21 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect([done, await payments()]).toMatchObject([ended, []]);
   });
 
+  test("knows that nothing was committed if the status after an error arrives late", async () => {
+    const { run, pool, payments } = await setUp();
+    // PostgreSQL flushes an error before the status, so the two can arrive in separate reads.
+    pool.on("connect", ({ connection }) => {
+      const emit = connection.emit.bind(connection);
+      connection.emit = (name, ...args) =>
+        name === "readyForQuery" ? setImmediate(emit, name, ...args) : emit(name, ...args);
+    });
+    const done = await run(async (tx) => {
+      await senders.awaited(tx, [insert("a"), "SAVEPOINT s", "TABLE missing"]);
+      await sendUnseen(tx, "ROLLBACK TO s; COMMIT");
+    });
+    expect([done, await payments()]).toMatchObject([ended, []]);
+  });
+
   test("lets a query object without text use legacy strings", async () => {
     const { run } = await setUp();
     const texts = [legacyStrings, "SELECT '\\'; COMMIT; --'"];
@@ -275,7 +290,10 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
           const done = await db.transaction(holdOf(1), (tx) =>
             Promise.allSettled([tx[method](text), ...writes.map((one) => tx.run(one))]),
           );
-          expect([done.ok, await payments()], `${method}: ${text}`).toEqual([false, []]);
+          expect([done.error?.detail, await payments()], `${method}: ${text}`).toEqual([
+            expect.stringContaining("has ended the transaction itself"),
+            [],
+          ]);
         }
     },
   );
@@ -560,7 +578,9 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     const db = fencedPostgres(openPool({ ...address, Client: class extends Own {} }));
     const run = (name, then) =>
       db.transaction(holdOf(1), (tx) => pay(name)(tx).then(() => then(tx)));
-    expect(await run("half", (tx) => tx.save().catch(() => {}))).toMatchObject({ ok: false });
+    expect(await run("half", (tx) => tx.save().catch(() => {}))).toMatchObject({
+      error: { code: "outcome_unknown" },
+    });
     expect(await payments()).toEqual([]);
     await unwrap(run("a", () => {}));
     await unwrap(run("b", (tx) => tx.query("CLOSE ALL")));

@@ -180,7 +180,7 @@ export function replay(
       batches: applied.batches,
     };
     semantics.applied(replayed);
-    jobs.applied(replayed);
+    jobs.applied(replayed, entry.wallTimeMs);
     reviews.applied(replayed);
     incidents.applied(replayed, command?.caller ?? null);
     bulkChanges.applied(replayed, command?.caller ?? null);

@@ -36,6 +36,7 @@ const growing: readonly CommandBody["kind"][] = [
   "jobPut",
   "jobStart",
   "jobRetry",
+  "jobTrigger",
 ];
 /**
  * An audit log row, and the principal that it may be about. Both are limited by count, so that a
@@ -45,6 +46,7 @@ const auditedBytes = 500;
 /** An upper bound on a write's size without its value. */
 const besideValueBytes = 10_000;
 
+const pageBytes = 4_096;
 const smallestVersionBytes = 208;
 /** The most work that dropping one version takes. */
 const workPerStepMax = 32;
@@ -119,7 +121,7 @@ export class QuotaAudit {
       // data is always accepted.
       const grew =
         growthOf(before, after) >
-        requestShareBytes + adoptedBytesOf(body) + ruleRecordBytesOf(body);
+        requestShareBytes + adoptedBytesOf(body) + ruleRecordBytesOf(body) + controlBytesOf(body);
       // Where earlier versions reject a command that has compacted all that it may.
       const isBehind = after.clusterVersion >= 13 && steps >= compactedPerRejectionMax;
       const reserveBytes = isBehind ? after.quotaBytes / 8 : reserveOf(after);
@@ -129,7 +131,10 @@ export class QuotaAudit {
           Math.max(after.quotaBytes, 0) + requestShareBytes + ruleRecordBytesOf(body)
       )
         report(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
-    } else if (growthOf(before, after) > requestShareBytes + auditedBytesOf(body)) {
+    } else if (
+      growthOf(before, after) >
+      requestShareBytes + auditedBytesOf(body) + controlBytesOf(body)
+    ) {
       report(
         `${body?.kind ?? entry.payload.kind} took what is present from ${liveBytes(before)} to ${liveBytes(after)}`,
       );
@@ -287,14 +292,23 @@ function mayGrow(
   { kind }: CommandBody,
   { outcome, puts }: Pick<Applied, "outcome" | "puts">,
 ): boolean {
-  // A start that fails may still create its job. A finish may rewrite the key of `locks.once`.
-  if (kind === "jobStart" || (kind === "jobFinish" && puts > 0)) return true;
+  // A start that fails may still create its job. A run's end may rewrite the key of `locks.once`.
+  if (kind === "jobStart" || (["jobFinish", "jobCancel"].includes(kind) && puts > 0)) return true;
   return growing.includes(kind) && outcome?.ok === true;
 }
 
 /** A job adopts a run of `locks.once` even in a full store. Its runs are limited by count. */
 function adoptedBytesOf(body: CommandBody): number {
   return body.kind === "configPut" && body.key.endsWith("/last-run") ? runGrowthMax : 0;
+}
+
+/**
+ * A job can be stopped in a full store. Its row may then take one more page, and a cancellation has
+ * an audit record for the run, for the trigger and for the retry.
+ */
+function controlBytesOf(body: CommandBody | null): number {
+  if (body?.kind === "jobCancel") return pageBytes + 3 * auditedBytes;
+  return body?.kind === "jobPause" || body?.kind === "jobResume" ? pageBytes : 0;
 }
 
 /** The one record of an override or of a changed rule. */

@@ -5,7 +5,7 @@
  */
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
-import { checkSdkCopies } from "./sdk-copy-checks.ts";
+import { checkCurrentCopies, checkSdkCopies } from "./sdk-copy-checks.ts";
 import { checkSdkDeadlines } from "./sdk-deadline-checks.ts";
 import { executionsIn } from "./sdk-executions.ts";
 import { checkSdkMutations, checkSdkReleases, checkSdkWaits } from "./sdk-mutation-checks.ts";
@@ -47,6 +47,7 @@ export function checkSdk(
     ...checkSdkCalls(records.calls, options),
     ...checkSdkWatches(facts, records.watches, options),
     ...checkSdkCopies(facts, records.copies, options),
+    ...checkCurrentCopies(facts, records.currentCopies, options),
   ];
 }
 

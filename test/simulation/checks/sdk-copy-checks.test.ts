@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Change } from "../../../src/machine/change.ts";
 import { toRevision } from "../../../src/machine/types.ts";
 import type { CommittedFact } from "./committed-log.ts";
-import { checkSdkCopies } from "./sdk-copy-checks.ts";
+import { checkCurrentCopies, checkSdkCopies } from "./sdk-copy-checks.ts";
 import type { SdkCopy } from "./sdk-records.ts";
 
 function fact(revision: number, change: Change): CommittedFact {
@@ -57,3 +57,20 @@ test("a live copy with an extra key fails", () =>
   expect(findingsOf([5, { "1": "a", "2": "b" }])).toHaveLength(1));
 test("a live copy that goes back to an older revision fails", () =>
   expect(findingsOf([7, {}], [5, { "1": "a" }])).toEqual(["it shows 5 after 7"]));
+
+test.each([
+  { listedAt: 6, revision: 5, value: { "1": "a" }, findings: 0 },
+  { listedAt: 5, revision: 7, value: {}, findings: 0 },
+  { listedAt: 7, revision: 5, value: { "1": "a" }, findings: 1 },
+  { listedAt: 5, revision: 5, value: {}, findings: 1 },
+  { listedAt: 4, revision: 6, value: {}, rejected: ["1"], findings: 0 },
+  { listedAt: 5, revision: 6, value: {}, rejected: ["1"], findings: 1 },
+])(
+  "a client that is current at $listedAt and shows $value at $revision has $findings findings",
+  ({ findings, ...seen }) => {
+    const copy = { rejected: [], ...seen, program: "p", prefix: "k", storeId: "s1" };
+    expect(checkCurrentCopies(facts, [copy], { storeId: "s1", findingsMax: 5 })).toHaveLength(
+      findings,
+    );
+  },
+);

@@ -1,7 +1,7 @@
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 import { purgedRevisions } from "./purged-versions.ts";
-import type { SdkCopy } from "./sdk-records.ts";
+import type { SdkCopy, SdkCurrentCopy } from "./sdk-records.ts";
 import { valueText } from "./sdk-watch-checks.ts";
 
 /**
@@ -25,9 +25,46 @@ export function checkSdkCopies(
   return findings.slice(0, findingsMax);
 }
 
+/**
+ * Checks that no client was listed as current while its program saw an older value. The program may
+ * have received later changes by the time that the list arrived.
+ */
+export function checkCurrentCopies(
+  facts: readonly CommittedFact[],
+  copies: readonly SdkCurrentCopy[],
+  { storeId, findingsMax }: { readonly storeId: string; readonly findingsMax: number },
+): readonly Finding[] {
+  const findings = copies.flatMap(({ program, prefix, listedAt, rejected, ...state }) => {
+    if (state.storeId !== storeId) return [];
+    const hasChangedSince = (name: string) =>
+      facts.some(({ batches }) =>
+        batches.some(
+          ({ revision, changes }) =>
+            revision > listedAt &&
+            revision <= state.revision &&
+            changes.some((change) => "key" in change && change.key === prefix + name),
+        ),
+      );
+    const older = rejected.find((name) => !hasChangedSince(name));
+    const states = [{ ...state, revision: Math.max(listedAt, state.revision) }];
+    const detail =
+      rejected.length === 0
+        ? checkCopy(facts, { prefix, states }, storeId)
+        : older === undefined
+          ? null
+          : `it rejects the value of ${older}`;
+    if (detail === null) return [];
+    return {
+      check: "current clients",
+      detail: `${program}, prefix "${prefix}", was current at ${listedAt}: ${detail}`,
+    };
+  });
+  return findings.slice(0, findingsMax);
+}
+
 function checkCopy(
   facts: readonly CommittedFact[],
-  { prefix, states }: SdkCopy,
+  { prefix, states }: Omit<SdkCopy, "machine">,
   storeId: string,
 ): string | null {
   const decoder = new TextDecoder();

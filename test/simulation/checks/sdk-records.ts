@@ -146,6 +146,18 @@ export type SdkCopy = {
   }[];
 };
 
+/**
+ * A live copy whose client was listed as current at `listedAt`, as its program saw it when that list
+ * arrived.
+ */
+export type SdkCurrentCopy = SdkCopy["states"][number] & {
+  readonly program: string;
+  readonly prefix: string;
+  readonly listedAt: number;
+  /** The names whose stored values it did not use. */
+  readonly rejected: readonly string[];
+};
+
 /** The records of all SDK programs in a run. */
 export type SdkRecords = {
   readonly holds: SdkHold[];
@@ -157,6 +169,9 @@ export type SdkRecords = {
   readonly calls: SdkCall[];
   readonly watches: SdkWatch[];
   readonly copies: SdkCopy[];
+  readonly currentCopies: SdkCurrentCopy[];
+  /** How many rows of the lists of clients had each state. */
+  readonly listed: Record<"current" | "behind" | "rejected" | "unknown", number>;
   /** The runs of scheduled jobs, by job, store and tick. */
   readonly ticks: Map<string, { readonly attempts: number[]; succeeded: boolean }>;
   /** The job, tick and attempt of each run that did all its work. */
@@ -185,6 +200,8 @@ export function newSdkRecords(): SdkRecords {
     calls: [],
     watches: [],
     copies: [],
+    currentCopies: [],
+    listed: { current: 0, behind: 0, rejected: 0, unknown: 0 },
     ticks: new Map(),
     completedRuns: new Set(),
     jobSuccesses: 0,

@@ -62,6 +62,8 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
     case "jobBlocked":
     case "tickBehind":
     case "runConflict":
+    case "nothingToCancel":
+    case "jobPaused":
     case "unauthenticated":
     case "permissionDenied":
     case "roleNotFound":

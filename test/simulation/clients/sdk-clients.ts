@@ -9,7 +9,7 @@ import type { Trace } from "../world/trace.ts";
 import { administer } from "./sdk-admin.ts";
 import { writeWithoutAwaiting } from "./sdk-bursts.ts";
 import { useConfig } from "./sdk-config.ts";
-import { copyOn, type KeptCopy, newKeptCopy } from "./sdk-copies.ts";
+import { copyOn, type KeptCopy, listClients, newKeptCopy } from "./sdk-copies.ts";
 import { SdkHarness, type SdkWorld } from "./sdk-harness.ts";
 import { InnerCalls } from "./sdk-hooks.ts";
 import { runScheduledJob } from "./sdk-jobs.ts";
@@ -72,6 +72,7 @@ export function drawSdkClients(
     options,
     records,
     sdk: newSdkRecords(),
+    liveCopies: new Map(),
     handedOver: [],
     report,
     log: (line) => {
@@ -155,6 +156,9 @@ export class SdkClients {
       handedOver,
       resumed,
       hedgesAnswered: this.records.hedgesAnswered,
+      listedCurrent: this.records.listed.current,
+      listedBehind: this.records.listed.behind,
+      listedRejected: this.records.listed.rejected,
       copyStates: copies.reduce((sum, { states }) => sum + states.length, 0),
     };
     return { runs: 1, ...this.counts, ...this.network.counts, ...log, watches: watches.length };
@@ -369,6 +373,7 @@ export class SdkClients {
         else if (draw < 0.66) await administer(harness);
         else if (draw < 0.8) await writeWithoutAwaiting(harness);
         else if (draw < 0.87) await runSample(harness);
+        else if (draw >= 0.97) await listClients(harness);
         else await useConfig(harness, seen);
       } catch (error) {
         this.#world.report(

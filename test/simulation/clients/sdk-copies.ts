@@ -1,7 +1,8 @@
 /** Programs with a live copy of config. The copy's cache outlives the process, like a file. */
-import type { AnyValues, LiveConfig } from "../../../openapi/client/index.ts";
+import type { AnyValues, LiveConfig, StandardSchema } from "../../../openapi/client/index.ts";
 import type { SdkCopy } from "../checks/sdk-records.ts";
-import type { SdkHarness } from "./sdk-harness.ts";
+import { valueText } from "../checks/sdk-watch-checks.ts";
+import type { RunningCopy, SdkHarness } from "./sdk-harness.ts";
 
 /** A machine's cache file, and every state that its successive live copies have shown. */
 export type KeptCopy = { readonly shown: SdkCopy; text: string | null };
@@ -9,6 +10,27 @@ export type KeptCopy = { readonly shown: SdkCopy; text: string | null };
 export function newKeptCopy(machine: number): KeptCopy {
   // Half of the machines copy all keys, and half a prefix.
   return { shown: { machine, prefix: machine % 2 === 0 ? "k" : "", states: [] }, text: null };
+}
+
+const pickyPrefix = "witness/";
+/** Rejects one in three values of the witness's flag, which counts up. */
+const schema: StandardSchema<AnyValues> = {
+  "~standard": {
+    version: 1,
+    vendor: "simulator",
+    validate: (value) =>
+      "flag" in value && Number(valueText(value["flag"])) % 3 === 0
+        ? { issues: [{ message: "is a multiple of 3", path: ["flag"] }] }
+        : { value },
+  },
+};
+
+function running(prefix: string, live: RunningCopy["live"]): RunningCopy {
+  const copy: RunningCopy = { prefix, live, storeId: undefined };
+  live.onChange(({ storeId }) => {
+    copy.storeId = storeId;
+  });
+  return copy;
 }
 
 /** Follows config until the client is closed or the process exits. */
@@ -20,6 +42,10 @@ export function copyOn(harness: SdkHarness, kept: KeptCopy): LiveConfig<AnyValue
     },
   };
   const live = harness.client.config.live(kept.shown.prefix, { cache });
+  const copies = [running(kept.shown.prefix, live)];
+  if (kept.shown.prefix !== "")
+    copies.push(running(pickyPrefix, harness.client.config.live(pickyPrefix, { schema })));
+  harness.world.liveCopies.set(harness.program.name, copies);
   live.onChange(({ value, revision, storeId, differences }) => {
     kept.shown.states.push({ storeId, revision, value });
     harness.world.log(
@@ -27,4 +53,30 @@ export function copyOn(harness: SdkHarness, kept: KeptCopy): LiveConfig<AnyValue
     );
   });
   return live;
+}
+
+/**
+ * Lists the clients, and records what the programs of the current ones see. Each filter selects one
+ * live config of a client.
+ */
+export async function listClients(harness: SdkHarness): Promise<void> {
+  const { sdk, liveCopies } = harness.world;
+  const filter = harness.random.pick(["k", pickyPrefix]);
+  const timeoutMs = 5_000;
+  const call = harness.client.cluster.clients({ prefix: filter, timeoutMs });
+  const page = await harness.track("list the clients", timeoutMs, call);
+  if (!page.ok) return;
+
+  const { items, storeId, revision: listedAt } = page.value;
+  for (const { id: program, state } of items) {
+    sdk.listed[state] += 1;
+    const copy = liveCopies.get(program)?.find(({ prefix }) => filter.startsWith(prefix));
+    if (state !== "current" || copy === undefined) continue;
+    const { prefix, live } = copy;
+    const rejected = live.status.rejected.map(({ name }) => name);
+    // The program has reached another store since, which may be empty.
+    if ((copy.storeId ?? storeId) !== storeId || rejected.includes(prefix)) continue;
+    const seen = { storeId, revision: live.revision ?? 0, value: live.value ?? {}, rejected };
+    sdk.currentCopies.push({ ...seen, program, prefix, listedAt });
+  }
 }

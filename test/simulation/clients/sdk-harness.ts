@@ -1,8 +1,10 @@
 import type {
+  AnyValues,
   CallOptions,
   HoldToken,
   KeyholdClient,
   KeyholdErrorCode,
+  LiveConfig,
 } from "../../../openapi/client/index.ts";
 import type { Report } from "../checks/finding.ts";
 import type {
@@ -18,12 +20,21 @@ import type { KeyOperation, KeyOutput } from "./history.ts";
 import type { Records } from "./records.ts";
 import type { SdkProcess } from "./sdk-process.ts";
 
+/** `storeId` is that of the copy's last change. */
+export type RunningCopy = {
+  readonly prefix: string;
+  readonly live: LiveConfig<AnyValues, undefined>;
+  storeId: string | undefined;
+};
+
 export type SdkWorld = {
   readonly nowMs: () => number;
   readonly options: RunOptions;
   readonly records: Records;
   readonly sdk: SdkRecords;
   /** Holds that were handed over and not yet resumed, oldest first. */
+  /** The live copies of each program that has started, by its name. */
+  readonly liveCopies: Map<string, readonly RunningCopy[]>;
   readonly handedOver: HoldToken[];
   readonly report: Report;
   /** Records a program's result in the trace and its hash. */

@@ -3,14 +3,38 @@
  * `checks/job-checks.ts` checks the same runs in the log.
  */
 import type { Hold, JobContext, JobOptions } from "../../../openapi/client/index.ts";
-import type { SdkHarness } from "./sdk-harness.ts";
+import { requestTimeoutMs, type SdkHarness } from "./sdk-harness.ts";
 import { followHold } from "./sdk-holds.ts";
 
 const everyMs = 1500;
 
 /** `locks.once` and `jobs.run` share one job, as they do during a rolling deploy. */
 export function runScheduledJob(harness: SdkHarness): Promise<void> {
-  return harness.random.pick([callOnce, callOnce, callRun, callRun, keepSchedule])(harness);
+  return harness.random.pick([callOnce, callOnce, callRun, callRun, keepSchedule, operate])(
+    harness,
+  );
+}
+
+/** An operator stops a job, runs it by hand and resumes it, while this program may run it too. */
+async function operate(harness: SdkHarness): Promise<void> {
+  const { random, client } = harness;
+  const [name, run] = random.pick([
+    ["job", callRun],
+    ["every-second", keepSchedule],
+  ] as const);
+  const running = run(harness);
+  const controls = (["pause", "cancel", "trigger", "cancel"] as const).filter(() =>
+    random.chance(0.6),
+  );
+  for (const control of [...controls, "resume"] as const) {
+    await harness.process.sleep(random.exponential(200) + 1);
+    await harness.track<unknown>(
+      `${control} ${name}`,
+      requestTimeoutMs,
+      client.jobs[control](name),
+    );
+  }
+  await running;
 }
 
 /** Calls `locks.once` for the current tick, as the scheduler in each replica of a program does. */
@@ -39,7 +63,7 @@ async function callRun(harness: SdkHarness): Promise<void> {
   const { value } = result;
   if (value.ran) checkCompleted(harness, "job", value);
   else if (value.run?.outcome === "succeeded") checkCompleted(harness, "job", value.run);
-  else if (value.run?.outcome !== "running")
+  else if (value.run?.outcome !== "running" && !value.paused)
     harness.world.report(
       "scheduled jobs",
       `${harness.program.name} is quiet about tick ${value.tick}, which is ${value.run?.outcome}`,
@@ -81,7 +105,10 @@ function drawTerms({ random }: SdkHarness) {
 /** Work that may fail, and that returns early without an error when it is asked to stop. */
 function workOf(harness: SdkHarness, name: string, { rerun = true }: JobOptions) {
   const { random, world } = harness;
-  return async (hold: Hold, { tick, attempt, signal }: JobContext) => {
+  return async (hold: Hold, { tick, attempt, triggered, signal }: JobContext) => {
+    // Only a trigger has a tick that is a Unix time and not a whole second.
+    if (triggered !== (tick > 1e9 && tick % 1_000 !== 0))
+      world.report("scheduled jobs", `tick ${tick} of ${name} runs with triggered: ${triggered}`);
     noteStart(harness, { name, hold, tick, attempt, rerun });
     for (let steps = random.integer(1, 4); steps > 0; steps--) {
       await harness.process.sleep(random.exponential(100) + 1);

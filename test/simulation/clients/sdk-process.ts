@@ -19,6 +19,7 @@ export class SdkProcess {
   readonly requests = new Set<Exchange>();
   readonly sockets = new Set<SdkSocket>();
   readonly connections: SdkConnections;
+  readonly name: string;
   readonly client: KeyholdClient;
   readonly environment: Environment;
   /** When each request id was generated. */
@@ -42,6 +43,7 @@ export class SdkProcess {
     },
   ) {
     this.machine = machine;
+    this.name = world.name;
     this.connections = new SdkConnections(machine.scheduler, (url) => world.network.route(url));
     this.#network = world.network;
     this.#clientTimers = new TimerSet(machine);

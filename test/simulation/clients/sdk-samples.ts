@@ -238,6 +238,16 @@ const coordinationSamples: Record<string, Sample> = {
   "elections.proclaim": after(held, ({ elections }, hold) => elections.proclaim(hold, "me")),
   "barriers.arrive": only(({ barriers, name }) => barriers.arrive(name, { parties: 1, waitMs: 0 })),
   "jobs.retry": after(failedRun, ({ jobs, name }) => jobs.retry(name)),
+  "jobs.pause": after(failedRun, ({ jobs, name }) => jobs.pause(name)),
+  "jobs.resume": after(failedRun, ({ jobs, name }) => jobs.resume(name)),
+  "jobs.trigger": after(failedRun, ({ jobs, name }) => jobs.trigger(name)),
+  "jobs.cancel": after(
+    async (given) => {
+      await failedRun(given);
+      return given.jobs.retry(given.name);
+    },
+    ({ jobs, name }) => jobs.cancel(name),
+  ),
   "jobs.remove": after(failedRun, ({ jobs, name }) => jobs.remove(name)),
 };
 

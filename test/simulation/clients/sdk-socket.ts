@@ -177,7 +177,7 @@ export class SdkSocket {
       this.#process.connections.establish(this.#connection, running, () => {
         if (this.#over || this.#broken) return;
         scheduler.touched();
-        const far = running.api.connect();
+        const far = running.api.connect({ name: this.#process.name });
         this.#far = far;
         this.#network.sockets.add(this);
         far.onText((text) => this.#receive(text));

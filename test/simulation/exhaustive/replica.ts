@@ -107,7 +107,12 @@ function withoutTimers(raft: Raft): Raft {
   if (raft.recovery !== null) raft.recovery.completeTicks = 2 * timing.electionTicks;
   if (raft.role.kind === "leader") {
     for (const progress of raft.role.progress.values())
-      Object.assign(progress, { silentTicks: 0, timedRound: null, roundTripMs: null });
+      Object.assign(progress, {
+        silentTicks: 0,
+        catchUp: { index: 0, ticks: 0, previousTicks: 0 },
+        timedRound: null,
+        roundTripMs: null,
+      });
   }
   if (raft.persistPending.length === 0)
     Object.assign(raft, { persistSequence: 0, hardStateSequence: 0 });

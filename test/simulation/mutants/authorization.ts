@@ -64,7 +64,7 @@ export const authorizationMutants: readonly Mutant[] = [
     caughtBy: "test/src/machine/access/oracle.test.ts",
     edits: [
       {
-        file: "src/machine/commands/job-commands.ts",
+        file: "src/machine/commands/job-controls.ts",
         find: "apply: jobDelete",
         replace: "apply: jobDelete, ...{ permissions: () => [] }",
       },

@@ -30,8 +30,63 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/jobs/legacy-key.ts",
-        find: "claim.tick > highest.tick) return undefined;",
-        replace: "claim.tick >= highest.tick) return undefined;",
+        find: "claim.tick > highest.tick ||",
+        replace: "claim.tick >= highest.tick ||",
+      },
+    ],
+  },
+  {
+    name: "tick-of-a-pause-runs-later",
+    why: "A scheduler catches up on a tick that was due while its job was paused.",
+    edits: [
+      {
+        file: "src/machine/commands/job-commands.ts",
+        find: 'return isInPause(job, tick) ? "wasPaused" : undefined;',
+        replace: "return undefined;",
+      },
+    ],
+  },
+  {
+    name: "tick-outside-a-pause-skipped",
+    why: "A tick that was due before or between pauses is skipped as one of theirs.",
+    edits: [
+      {
+        file: "src/machine/jobs/pauses.ts",
+        find: "from <= tick && tick <= to",
+        replace: "tick <= to",
+      },
+    ],
+  },
+  {
+    name: "withdrawn-trigger-starts",
+    why: "A scheduler that has read a trigger starts it after it was cancelled.",
+    edits: [
+      {
+        file: "src/machine/commands/job-commands.ts",
+        find: 'if (job.withdrawn?.includes(tick)) return "withdrawn";',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "cancelled-tick-made-up",
+    why: "A cancelled run counts as interrupted, so its tick starts again.",
+    edits: [
+      {
+        file: "src/machine/commands/job-controls.ts",
+        find: '{ outcome: "failed", atMs:',
+        replace: '{ outcome: "interrupted", atMs:',
+      },
+    ],
+  },
+  {
+    name: "trigger-displaces-a-tick",
+    why: "A triggered run counts as the highest tick, and rules out one that is due.",
+    edits: [
+      {
+        file: "src/machine/jobs/jobs.ts",
+        find: "runs.filter(({ triggered }) => triggered === undefined)",
+        replace: "runs",
       },
     ],
   },

@@ -3,6 +3,24 @@ import type { Mutant } from "./mutant.ts";
 /** Unless one names a test, the invariants of the SDK (`checks/sdk-*-checks.ts`) must catch it. */
 export const sdkMutants: readonly Mutant[] = [
   {
+    name: "sent-change-counts-as-seen",
+    why: "A client is listed as current once its node has sent a change, although it has not arrived.",
+    needsSdk: true,
+    edits: [{ file: "api/watch/watch-reports.ts", find: "this.#sent = last;", replace: "" }],
+  },
+  {
+    name: "rejection-is-not-reported",
+    why: "A client is listed as current while its program keeps the last valid value of a key.",
+    needsSdk: true,
+    edits: [
+      {
+        file: "openapi/client/watches/reports.ts",
+        find: "const all = seen.rejected ?? [];",
+        replace: "const all = [];",
+      },
+    ],
+  },
+  {
     name: "broken-socket-means-not-sent",
     why: "A write that was sent on a socket that then broke is reported as not written.",
     needsSdk: true,

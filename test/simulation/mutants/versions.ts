@@ -73,6 +73,7 @@ export const versionMutants: readonly Mutant[] = [
   {
     name: "batches-before-their-version",
     why: "A node of an earlier release receives an entry that it cannot decode.",
+    caughtBy: "test/src/service/batched-entries.test.ts",
     edits: [
       {
         file: "src/service/store.ts",

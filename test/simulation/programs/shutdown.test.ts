@@ -39,5 +39,5 @@ test("a job is no success if a shutdown ends a watch that was opened for it", as
   });
   await pass(500);
   await resultOf(client.shutdown({ timeoutMs: 3_000 }));
-  expect((await resultOf(ran)).ok).toBe(false);
+  expect((await resultOf(ran)).error?.code).toBe("job_interrupted");
 });

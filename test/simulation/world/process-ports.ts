@@ -95,12 +95,11 @@ export function openTransfer(
   },
 ): SimTransfer {
   const { scheduler, options, link } = world;
-  const { disk, clock, counts } = node;
+  const { disk, counts } = node;
   return new SimTransfer(
     {
       scheduler,
       disk,
-      clock,
       counts,
       ...host,
       send: (call) => link().send({ ...call, from: node, sender: host.process() }),

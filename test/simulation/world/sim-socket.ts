@@ -48,6 +48,8 @@ export type SocketOptions = {
   readonly kernelBytes?: number;
   /** Called in the node for each message or response that it sends, for the checks. */
   readonly onSent?: () => void;
+  /** The client's name and id in the list of clients. Default: none. */
+  readonly name?: string;
 };
 
 type World = {
@@ -82,6 +84,7 @@ export class SocketPair {
   #onText = (text: string): void => this.#dispatch(text);
   readonly #closeHandlers: ((reason: string) => void)[] = [];
   readonly #onSent: () => void;
+  readonly #name: string | null;
   #session: WatchClient | null = null;
   #backlog: InboundBacklog | null = null;
   readonly #nodeLane: Lane;
@@ -104,6 +107,7 @@ export class SocketPair {
     this.#clientLane = new Lane(world);
     this.#kernelBytes = options.kernelBytes ?? 4000;
     this.#onSent = options.onSent ?? (() => undefined);
+    this.#name = options.name ?? null;
     this.client = {
       emit: (event, payload, ack) => this.#emit(event, payload, ack),
       sendText: (text) => this.#sendText(text),
@@ -140,6 +144,7 @@ export class SocketPair {
           channel: this.#channel(),
           backlog: this.#backlog,
           peer: "a client",
+          introduction: { id: this.#name, name: this.#name, release: null },
           setReading: (reading) => this.#setReading(reading),
           isConnected: () => !this.#nodeEnded,
           disconnect: () => this.closeGracefully(),

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../src/raft/types.ts";
-import type { Clock, Snapshots, Timers } from "../../../src/replica/ports.ts";
+import type { Snapshots, Timers } from "../../../src/replica/ports.ts";
 import {
   type ChunkResponse,
   type SnapshotChannel,
@@ -19,14 +19,13 @@ type TransferWorld = {
   readonly incarnationId: string;
   readonly disk: DiskModel;
   readonly send: (call: Omit<ChunkCall, "from" | "sender">) => Promise<ChunkResponse>;
-  readonly clock: Clock;
   readonly timers: Timers;
   /** Runs a callback in the process, unless the process has exited. */
   readonly enter: (act: () => void) => void;
   readonly counts: { snapshotsSent: number; snapshotsLost: number };
 };
 
-/** Runs the production snapshot transfer on a simulated process's disk, network and clock. */
+/** Runs the production snapshot transfer on a simulated process's disk, network and timers. */
 export class SimTransfer {
   readonly snapshots: Snapshots & Pick<SnapshotTransfer, "progress">;
   readonly #transfer: SnapshotTransfer;
@@ -41,7 +40,7 @@ export class SimTransfer {
     events: Omit<SnapshotTransferEvents, "onEvent">,
   ) {
     this.#world = world;
-    const { scheduler, disk, clock, timers } = world;
+    const { scheduler, disk, timers } = world;
     const followed = (): void => scheduler.promised();
     const enter = (act: () => void): void =>
       world.enter(() => {
@@ -59,7 +58,6 @@ export class SimTransfer {
     const ports = {
       store: this.#store,
       channel,
-      clock,
       timers: { ...timers, after: following(timers, followed) },
     };
     this.#transfer = new SnapshotTransfer(transferOptions(options, world.incarnationId), ports, {
@@ -140,8 +138,6 @@ function transferOptions(
     attemptsMax: 3,
     retryDelayMs: electionMs / 4,
     failureDelayMsMax: electionMs,
-    transferMsMax: 30 * electionMs,
-    roundTripMsMax: electionMs / 2,
     idleMsMax: 10 * electionMs,
     receivedBytesMax: 1e6,
     newTransferId: () => `${incarnationId}-${++transfers}`,

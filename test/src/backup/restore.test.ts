@@ -59,6 +59,21 @@ const dump = (tables) =>
     tableNames.map((table) => [table, Object.fromEntries(tables.range(table, {}))]),
   );
 
+test("a job's pause and trigger are in its snapshot", async () => {
+  const machine = newStore();
+  const control = { name: "report", reason: "é", by: "ann" };
+  machine.do(make.startJob("report", 7));
+  machine.do({ kind: "jobPause", ...control });
+  machine.do({ kind: "jobCancel", ...control, tick: null });
+  const { tick } = machine.do({ kind: "jobTrigger", ...control });
+  const { jobs } = await restoredTables(await checked(Buffer.from(snapshotOf(machine).join(""))));
+  expect(jobs.report).toMatchObject({
+    paused: { by: "ann", reason: "é" },
+    trigger: { tick },
+    runs: [{ end: { cancelled: true } }],
+  });
+});
+
 test.runIf(isFullSize)(
   "a restore from a full snapshot has exactly the rows of one that skips the file",
   async () => {

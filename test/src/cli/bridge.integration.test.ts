@@ -105,7 +105,7 @@ test.skipIf(!hasRedisServer)("keys come from a Redis, and none is overwritten", 
     status: 4,
     stdout: "new/b\n",
   });
-  expect((await client.config.get("new/b")).ok).toBe(false);
+  expect((await client.config.get("new/b")).error?.code).toBe("key_not_found");
   expect((await keyhold(args, { env })).status).toBe(4);
   expect(await client.config.get("new/b")).toMatchObject({ value: { value: "two" } });
   expect(await client.config.get("new/a")).toMatchObject({ value: { value: 7 } });

@@ -114,6 +114,28 @@ test("lock ls shows every holder", async () => {
   expect((await keyhold("lock", "ls")).stdout).toMatch(/shared +ann .*\nshared +bob /);
 });
 
+test("lock ls and lock show end with the age of each hold", async () => {
+  const { fence } = await must(client.locks.acquire("aged", { ttlMs: 600_000, owner: "ann" }));
+  const [{ grantedAt }] = (await must(client.locks.inspect("aged"))).holders;
+  const now = vi.spyOn(Date, "now").mockReturnValue(Date.parse(grantedAt) + 3 * 3_600_000);
+  onTestFinished(() => now.mockRestore());
+  const cells = async (subcommand: string) =>
+    (await keyhold("lock", subcommand, "aged")).stdout
+      .trimEnd()
+      .split("\n")
+      .map((line) => line.split(/ {2,}/));
+  expect(await cells("ls")).toEqual([
+    ["LOCK", "HOLDER", "FENCE", "EXPIRES IN", "WAITING", "HELD FOR"],
+    ["aged", "ann", `${fence}`, "10 min", "0", "3 h"],
+  ]);
+  expect((await cells("show")).map((row) => row.slice(-2))).toEqual([
+    ["EXPIRES IN", "HELD FOR"],
+    ["10 min", "3 h"],
+  ]);
+  now.mockReturnValue(Date.parse(grantedAt) - 5_000);
+  expect((await cells("ls"))[1].at(-1)).toBe("0 ms");
+});
+
 test("edit accepts a key that is longer than a file name", async () => {
   const key = "k".repeat(400);
   vi.stubEnv("VISUAL", "echo 2 >");

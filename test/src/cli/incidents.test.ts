@@ -229,7 +229,7 @@ test.each([
 ])("policy update %j fails and creates nothing", async (args, message) => {
   const { status, stderr } = await keyhold("policy", "update", "typo/", ...args);
   expect([status === 0, stderr]).toEqual([false, expect.stringMatching(message)]);
-  expect((await client.config.policies.get("typo/")).ok).toBe(false);
+  expect((await client.config.policies.get("typo/")).error?.code).toBe("key_not_found");
 });
 
 test("policy set names the rules that it removed, and prints a command that restores them", async () => {

@@ -113,6 +113,40 @@ describe("job run", { timeout: 90_000 }, () => {
   });
 });
 
+describe("an operator", { timeout: 90_000 }, () => {
+  test("triggers a paused job, and cancels the run, whose program is killed", async () => {
+    const program = "echo triggered=$KEYHOLD_TRIGGERED >>events; ./worker";
+    const host = start(`job run steered ${yearly} --ttl 3s -- sh -c`, program);
+    await until("the job exists", 30_000, async () => (await client.jobs.get("steered")).ok);
+    await start("job pause steered").ended();
+    expect(await start("job trigger steered --wait 1m").ended()).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^started attempt 1 of steered .* still running/),
+    });
+    await logged("start1");
+
+    expect((await start("job cancel steered -r wrong_rows").ended()).status).toBe(0);
+    await until("the host reports it", 30_000, () =>
+      /tick .* cancelled.*wrong rows/.test(host.stderr),
+    );
+    expect(isAlive(Number(lines("pid")))).toBe(false);
+    host.child.kill("SIGTERM");
+    expect((await host.ended()).status).toBe(0);
+    expect(lines()).toEqual(["triggered=1", "start1"]);
+  });
+
+  test("cancels a run of job once, which fails, and a restarted pod does not repeat it", async () => {
+    const line = "job once ended --tick 1 --ttl 3s -- ./worker";
+    const host = start(line);
+    await logged("start1");
+    await start("job cancel ended -r wrong_rows").ended();
+    const stderr = expect.stringMatching(/cancelled.*wrong rows/);
+    expect(await host.ended()).toMatchObject({ status: 75, stderr });
+    expect(await start(line).ended()).toMatchObject({ status: 11, stderr });
+    expect([lines(), isAlive(Number(lines("pid")))]).toEqual([["start1"], false]);
+  });
+});
+
 describe("job once", { timeout: 90_000 }, () => {
   test("runs on one of three hosts, and all succeed silently", async () => {
     // A call is on time within a minute either side of its tick.

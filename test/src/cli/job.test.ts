@@ -44,7 +44,9 @@ test("a failed tick is no success for the next caller, and runs again only after
   const call = (program: string) => keyhold("job once flaky --tick 2026-01-05 -- sh -c", program);
   expect(await call("exit 3")).toMatchObject({
     status: 3,
-    stderr: expect.stringContaining("sh exited with code 3"),
+    stderr: expect.stringContaining(
+      "tick 2026-01-05T00:00:00Z of job flaky failed: sh exited with code 3",
+    ),
   });
   expect(await call("true")).toMatchObject({
     status: 11,
@@ -68,6 +70,11 @@ test("behind a hung run, only a call for that run's tick is silent", async () =>
   expect(blocked).toMatchObject({ status: 11, stderr: expect.stringContaining("hung") });
   expect(blocked.stderr).not.toContain("\u001b");
   expect((await keyhold("job rm hung")).status).toBe(4);
+});
+
+test("rm names the tick of the run that prevents it as a date", async () => {
+  await hang((job) => client.jobs.run("busy", { tick: new Date("2026-01-05") }, job));
+  expect((await keyhold("job rm busy")).stderr).toContain("tick 2026-01-05T00:00:00Z is still");
 });
 
 test("a call far from any tick says so, also without a terminal", async () => {
@@ -156,7 +163,7 @@ test("lock run --every still exits with 0 behind a hung run, but says so", async
 });
 
 const findingsFor = (...pages: object[]) =>
-  jobFindings({ jobs: { list: async () => pages.shift() } }, (name) => `show ${name}`);
+  jobFindings({ jobs: { list: async () => pages.shift() } }, (action, name) => `${action} ${name}`);
 const page = (cursor: string | null, ...healths: string[]) => ({
   ok: true,
   value: {
@@ -175,6 +182,23 @@ test("doctor reads every page, names hung jobs first, and counts those beyond te
     { level: "warning", what: "the job hung is hung", help: "Fix. See `show hung`." },
     "the job overdue is overdue",
     "more jobs that are not healthy: 3",
+  ]);
+});
+
+test("doctor notes ten paused jobs, counts the others, and calls none of them healthy", async () => {
+  const paused = { by: "ann", reason: "a move", pausedAt: "2026-01-05T03:00:00.250Z" };
+  const items = Array.from({ length: 12 }, (_, at) => ({ name: `p${at}`, health: "ok", paused }));
+  const found = await findingsFor({ ok: true, value: { cursor: "next", items } }, page(null, "ok"));
+  expect([found.length, found[0].what, found[1], found[11].what]).toEqual([
+    12,
+    "1 job is healthy",
+    {
+      level: "ok",
+      isNote: true,
+      what: "the job p0 was paused by ann at 2026-01-05T03:00:00Z: a move",
+      help: "when it may run again, use `resume p0`",
+    },
+    "more paused jobs: 2",
   ]);
 });
 

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { options } from "../../../src/settings/options.ts";
 import { call } from "../../cluster/rest.ts";
 import { freeBasePort, freePorts } from "../../kit/ports.ts";
-import { keyholdMain } from "../../kit/test-node.ts";
+import { keyholdMain, projectRoot } from "../../kit/test-node.ts";
 import { until } from "../../kit/until.ts";
 
 let directory = "";
@@ -126,6 +126,25 @@ describe("config", () => {
       "KEYHOLD_ENCRYPTION_KEY_FILE",
       "KEYHOLD_ADMIN_TOKEN_FILE",
     ]);
+  });
+
+  test("config check and config print read the environment file of the systemd unit", () => {
+    const example = join(projectRoot(), "deploy/systemd/keyhold.env.example");
+    const env = { KEYHOLD_NODE_ID: "n2", KEYHOLD_AUTH: "off" };
+    expect(keyhold(["config", "check", "--config", example], env)).toMatchObject({
+      status: 0,
+      stdout: expect.stringContaining("node n2 at https://n2.example.org:7101"),
+    });
+    const { stdout } = keyhold(["config", "print", "--config", example, "--api-port", "8001"], env);
+    expect(stdout).toMatch(/^auth: "required" +# environment$/m);
+    expect(stdout).toMatch(/^apiPort: 8001 +# flag$/m);
+
+    const file = join(directory, "keyhold.env");
+    writeFileSync(file, "KEYHOLD_API_PORT=many\n");
+    expect(keyhold(["config", "check", "--config", file])).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining("KEYHOLD_API_PORT"),
+    });
   });
 
   test("a mistyped S3 URL is not taken for a directory", () => {

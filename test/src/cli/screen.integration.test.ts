@@ -119,7 +119,7 @@ test("a node that has no files to reload exits on SIGHUP if it runs on a termina
 test.for([
   [
     "doctor",
-    /^It checks the nodes.* administrator\ntokens that you may read. A note needs action too, but/m,
+    /^It checks the nodes.* also checks the\nscheduled jobs, the values that clients reject, and the administrator/m,
   ],
   ["lock run", /supervised:\n(- .*\n){3} {2}exited/],
   ["server", /^ {2}--api-port <port>\n {6}The port/m],
@@ -148,6 +148,10 @@ describe("on a cluster", () => {
     await unwrap(client.config.put("app/theme", "dark\n\u001b[31m", { contentType: "text/plain" }));
     await unwrap(client.locks.acquire("reports/nightly", { ttlMs: 600_000, owner: comment }));
     await keyhold(["job", "once", "ledger", "--tick", "1", "--", "false"], { env });
+    await keyhold(["job", "once", "purge", "--tick", "2026-01-05", "--", "false"], { env });
+    await unwrap(client.jobs.retry("purge"));
+    await keyhold(["job", "once", "purge", "--tick", "2026-01-05", "--", "true"], { env });
+    await unwrap(client.jobs.pause("purge", { reason: comment }));
     await keyhold(["request", "propose", `${key}-in-austria`, "1", `${key}-in-spain`, "2"], {
       env,
     });
@@ -184,12 +188,23 @@ describe("on a cluster", () => {
     ["role ls", /^ +read,\S+:audit$/m],
     ["request ls --state all", /keys: prod\/\S+-in-austria and 1 more$/m],
     ["job show ledger", /^Health: {7}failing.*\n {14}\S[\s\S]* failed /m],
+    [
+      "job ls",
+      /^purge +paused .* succeeded .*\n(.+\n)*\n- purge was paused by admin .*\n {2}\S.* sale$/m,
+    ],
+    ["job show purge", /^Paused: {7}by admin at .*\n {14}\S.* sale$/m],
+    ["audit --action jobRetried", /purge {2}(details: )?2026-01-05T00:00:00Z/],
+    ["lock run purge --every 1h -- false", /^Skipped purge: the job .* is paused\.$/m],
     ["doctor", /^warning {2}the job ledger is failing\n {9}Action: .*\n {9}\S/m],
   ] as const)("%s fits 80 columns", async ([command, shown], context) => {
     const screen = await run(context, `keyhold ${command}`);
     expect(screen.text).toMatch(shown);
     expect(screen.text).not.toContain("u001b");
     expect(screen.wrappedRows).toEqual([]);
+  });
+
+  test("a paused job is yellow, and not green like a healthy one", async (context) => {
+    expect((await run(context, "keyhold job ls")).find("paused").color).toBe("yellow");
   });
 
   test("a wide terminal shows more of a value", async (context) => {

@@ -288,6 +288,10 @@ const rows: Rows = {
   }),
   jobRetry: fc.record({ name, tick: fc.option(count) }),
   jobDelete: fc.record({ name }),
+  jobPause: fc.record({ name, by: textOrNull, reason: fc.option(name) }),
+  jobResume: fc.record({ name, reason: fc.option(name) }),
+  jobTrigger: fc.record({ name, by: textOrNull, reason: fc.option(name) }),
+  jobCancel: fc.record({ name, by: textOrNull, reason: fc.option(name), tick: fc.option(count) }),
   memberHello: fc.record({
     id: fc.stringMatching(/^[a-z0-9][a-z0-9._-]{0,63}$/).map(toNodeId),
     instanceId: name,

@@ -26,7 +26,9 @@ test.each([0, 1, 2])("a batch goes on after its command at index %i fails", (ind
   const bodies = ["a", "b", "c"].map((key) => make.put(key, "1")).with(index, make.remove("x"));
   const { outcome, outcomes, batches } = new MachineFixture().apply(batch(bodies));
   expect(outcome).toBeUndefined();
-  expect(outcomes.map(({ ok }) => ok)).toEqual([true, true, true].with(index, false));
+  expect(outcomes.map(({ ok, error }) => ok || error.kind)).toEqual(
+    [true, true, true].with(index, "keyNotFound"),
+  );
   expect(batches.map(({ revision }) => revision)).toEqual([1, 2]);
 });
 

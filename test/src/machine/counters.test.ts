@@ -56,7 +56,9 @@ test("a sum that is not a safe integer is rejected", () => {
     ok: false,
     error: { kind: "outOfRange", value: 2 ** 53 - 1 },
   });
-  expect(machine.run(make.add("n", Number.MAX_SAFE_INTEGER))).toMatchObject({ ok: false });
+  expect(machine.run(make.add("n", Number.MAX_SAFE_INTEGER))).toMatchObject({
+    error: { kind: "outOfRange" },
+  });
   expect(machine.do(make.add("n", -Number.MAX_SAFE_INTEGER)).value).toBe(0);
 });
 

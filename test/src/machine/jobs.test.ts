@@ -3,79 +3,15 @@ import { readLock } from "../../../src/machine/locks/locks.ts";
 import { hasUsableTarget } from "../../../src/machine/reads/lookups.ts";
 import { restoreState } from "../../../src/machine/restore.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
+import { hour, hourly, Jobs, key, minute, t0 } from "./job-fixture.ts";
 import { bytes, MachineFixture, make } from "./machine-fixture.ts";
-import { answer, countState } from "./questions.ts";
+import { answer } from "./questions.ts";
 
 // Small enough for a test to reach.
 vi.mock("../../../src/machine/limits.ts", async (original) => ({
   ...(await original<typeof import("../../../src/machine/limits.ts")>()),
   jobsMax: 3,
 }));
-
-/** The Unix time of the fixture's first entry. */
-const t0 = 1_700_000_000_000;
-const minute = 60_000;
-const hour = 60 * minute;
-const hourly = (nextTick) => ({ cron: "0 * * * *", timeZone: "UTC", nextTick });
-const key = "j/last-run";
-
-class Jobs extends MachineFixture {
-  start = (tick, more = {}) => this.run(make.startJob("j", tick, more));
-  begin = (tick, more = {}) => this.do(make.startJob("j", tick, more));
-  finish = ({ fence }, outcome = "succeeded", error = null) =>
-    this.run(make.finishJob("j", fence, outcome, error));
-  retry = (tick = null) => this.run({ kind: "jobRetry", name: "j", tick });
-  schedule = (schedule, name = "j") => this.run({ kind: "jobPut", name, schedule });
-  remove = (name = "j") => this.run({ kind: "jobDelete", name });
-  job = (wallTimeMs = t0) => answer(this.tables, { kind: "job", name: "j" }, { wallTimeMs }).value;
-  health = (wallTimeMs) => this.job(wallTimeMs).health;
-  outcomes = () => this.job().runs.map((run) => `${run.tick}.${run.attempt} ${run.outcome}`);
-  legacy = () => JSON.parse(new TextDecoder().decode(this.tables.get("config", key).value));
-
-  complete(tick, outcome = "succeeded", more = {}) {
-    expect(this.finish(this.begin(tick, more), outcome).ok).toBe(true);
-  }
-
-  /** Lets every lease expire. */
-  crash() {
-    this.advance(10_001).tick();
-  }
-
-  /** Claims a tick as `locks.once` does once it has read the key, and returns how to end the run. */
-  once(tick, more = {}) {
-    const { fence, leaseId } = this.do(make.acquire("j"));
-    const startedAt = new Date(t0).toISOString();
-    const run = { tick, attempt: 1, owner: "old", fence, startedAt, endedAt: null, ...more };
-    const put = (outcome) => make.put(key, JSON.stringify({ ...run, outcome }));
-    const claimed = this.run({ ...put("started"), guard: { name: "j", fence } });
-    const release = () => this.do(make.release("j", leaseId, fence));
-    if (!claimed.ok) release();
-    const end = (outcome = "succeeded") => {
-      this.do(put(outcome));
-      release();
-    };
-    return { error: claimed.error?.kind, end };
-  }
-
-  /** Acts as a principal with these verbs on the lock `j`, and no other permission. */
-  as(name, verbs) {
-    this.caller = null;
-    this.do({ kind: "rolePut", name, grants: [{ kind: "lock", verbs, exact: "j" }] });
-    this.do({ kind: "principalPut", name, roles: [name] });
-    this.caller = { kind: "principal", name, credential: { kind: "certificate" } };
-    return this.caller;
-  }
-
-  fill() {
-    const meta = readMeta(this.tables);
-    this.tables.put("meta", "state", { ...meta, quotaBytes: 1 });
-  }
-
-  expectCounted() {
-    const { usedBytes: used, pastBytes: past } = readMeta(this.tables);
-    expect({ used, past }).toEqual(countState(this.tables));
-  }
-}
 
 describe("a start", () => {
   test("takes the lock, and its finish frees it", () => {
@@ -215,7 +151,7 @@ describe("a success that is recorded after the next attempt has started", () => 
     jobs.crash();
     for (let tick = 2; tick <= 11; tick++) {
       jobs.complete(tick);
-      expect(jobs.retry(1).ok).toBe(false);
+      expect(jobs.retry(1).error?.kind).toBe(tick < 11 ? "runConflict" : "runNotFound");
     }
   });
 
@@ -461,6 +397,17 @@ describe("a job's health", () => {
     },
   );
 
+  test("advises a retry only while no attempt is running", () => {
+    const jobs = new Jobs();
+    jobs.complete(t0, "failed");
+    expect(jobs.job().healthDetail).toContain("retry it");
+    jobs.retry();
+    jobs.begin(t0);
+    expect(jobs.job().healthDetail).toMatch(
+      / failed\. Attempt 2 of tick \d{4}-\S+Z is running now\.$/,
+    );
+  });
+
   test("is ahead after a tick from a wrong clock, and removing the job lets it run again", () => {
     const jobs = new Jobs();
     jobs.complete(t0 + 999 * hour, "succeeded", { schedule: hourly(t0 + 1000 * hour) });
@@ -636,7 +583,7 @@ test("a full store records no retry", () => {
   const jobs = new Jobs();
   jobs.complete(1, "failed");
   jobs.fill();
-  expect([jobs.retry().ok, jobs.job().retry]).toEqual([false, null]);
+  expect([jobs.retry().error?.kind, jobs.job().retry]).toEqual(["quotaExceeded", null]);
 });
 
 test("only the finish of one's own open run counts as a holder's write", () => {

@@ -101,6 +101,10 @@ function deedsOf(body: CommandBody): readonly Deed[] {
       return [{ verb: "acquire", kind: "lock", name: body.name }];
     case "jobRetry":
     case "jobDelete":
+    case "jobPause":
+    case "jobResume":
+    case "jobTrigger":
+    case "jobCancel":
     case "lockBreak":
     case "lockAsk":
       return [{ verb: "break", kind: "lock", name: body.name }];

@@ -138,14 +138,14 @@ test("a modified policy keeps its counts", () => {
   machine.tick();
   setPolicy("a/", { keysMax: 300 });
   expect(counted("a/")).toEqual([300, 300]);
-  expect(machine.run(make.put("a/new", "x")).ok).toBe(false);
+  expect(machine.run(make.put("a/new", "x")).error?.kind).toBe("prefixFull");
 });
 
 test("a key that ends with its lease is subtracted from the counts", () => {
   setPolicy("a/", { keysMax: 1 });
   const { leaseId } = machine.do(make.lease(1_000));
   machine.do(make.put("a/1", "x", { lease: leaseId }));
-  expect(machine.run(make.put("a/2", "x")).ok).toBe(false);
+  expect(machine.run(make.put("a/2", "x")).error?.kind).toBe("prefixFull");
   machine.advance(2_000);
   expect(machine.run(make.put("a/2", "x")).ok).toBe(true);
   expect(counted("a/")).toEqual([1, 1]);

@@ -389,7 +389,9 @@ test("below cluster version 7, the state has nothing that the last release lacks
   expect(Object.keys(readMeta(machine.tables)).join()).not.toMatch(
     /summarized|latest|clockB|horizonC|shares/i,
   );
-  expect(answer(machine.tables, { kind: "configVersion", key: "b", revision: 1 }).ok).toBe(false);
+  expect(answer(machine.tables, { kind: "configVersion", key: "b", revision: 1 }).error?.kind).toBe(
+    "compacted",
+  );
 });
 
 describe("a sample of the changes", () => {

@@ -225,7 +225,7 @@ describe("the quota", () => {
       stateBytesMax: 300_000,
     });
     for (let i = 0; i < 7; i++) {
-      if (i < 6) expect(fixture.run(make.put("small", "x")).ok).toBe(false);
+      if (i < 6) expect(fixture.run(make.put("small", "x")).error?.kind).toBe("quotaExceeded");
       fixture.do(make.remove(`k${i}`));
     }
     fixture.do(make.put("small", "x"));

@@ -127,7 +127,9 @@ test("a delayed lock is granted only after its holder's TTL and lock-delay, and 
   machine.advance(9_000).tick();
   restore(machine, true);
   expect(machine.run(make.acquire("other")).ok).toBe(true);
-  expect(machine.advance(12_000).run(make.acquire("job"))).toMatchObject({ ok: false });
+  expect(machine.advance(12_000).run(make.acquire("job"))).toMatchObject({
+    error: { kind: "lockHeld", delayed: true },
+  });
   expect(machine.advance(1).do(make.acquire("job")).fence).toBeGreaterThan(start);
   expectCounted(machine);
 });
@@ -138,7 +140,9 @@ test("a lock that is held with the lease of a wait is delayed too", () => {
   const { leaseId } = machine.do(make.acquire("awaited", { ttlMs: 10_000, waitMs: 60_000 }));
   machine.do(make.acquireWith(leaseId, "held"));
   restore(machine, true);
-  expect(machine.advance(10_000).run(make.acquire("held"))).toMatchObject({ ok: false });
+  expect(machine.advance(10_000).run(make.acquire("held"))).toMatchObject({
+    error: { kind: "lockHeld", delayed: true },
+  });
   expect(machine.advance(1).do(make.acquire("held")).fence).toBeGreaterThan(start);
   expectCounted(machine);
 });

@@ -80,11 +80,11 @@ describe("a lock", () => {
     const fixture = new MachineFixture();
     const permit = make.acquire("a", { limit: 3 });
     for (let i = 0; i < 3; i++) fixture.do(permit);
-    expect(fixture.run(permit).ok).toBe(false);
+    expect(fixture.run(permit).error?.kind).toBe("lockHeld");
     fixture.do(make.release("a", "l1", 1));
     fixture.do(make.acquire("a", { limit: 3 }));
     fixture.do(make.release("a", "l2", 2));
-    expect(fixture.run(make.acquire("a", { limit: 2 })).ok).toBe(false);
+    expect(fixture.run(make.acquire("a", { limit: 2 })).error?.kind).toBe("lockHeld");
   });
 
   test("treats a holder with an expired lease as gone", () => {

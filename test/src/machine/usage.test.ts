@@ -76,6 +76,18 @@ test.each([
     "jobs",
     { ...job, schedule: { cron: text(5), timeZone: text(10) }, retry: { by: text(20) } },
   ],
+  [
+    "a paused job with a trigger",
+    710,
+    "jobs",
+    {
+      ...job,
+      paused: { by: text(5), reason: text(10) },
+      trigger: { by: text(2), reason: text(18) },
+      skipped: [{}],
+      withdrawn: [],
+    },
+  ],
   ["a running job", 930, "jobs", { ...job, runs: [run] }],
   ["a failed job", 438, "jobs", { ...job, runs: [{ ...run, end: { error: text(20) } }] }],
   ["a row of a change request", 43, "reviews", review],

@@ -374,7 +374,6 @@ describe("§4.2 availability", () => {
     const cluster = elected({
       voters: ["n1"],
       spares: ["x1"],
-      options: { promoteLagEntriesMax: 10 },
     });
     stepNode(cluster, n1, [wants({ kind: "addLearner", id: x1, address })]);
     settle(cluster);

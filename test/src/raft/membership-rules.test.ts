@@ -157,8 +157,9 @@ describe("a live majority", () => {
 
 // CheckQuorum runs at tick 10, and a heartbeat interval has 2 ticks.
 test.each([
-  { lag: 5, respondsAt: 0, now: 9, is: "promoted" },
-  { lag: 6, respondsAt: 0, now: 0, is: "not promoted" },
+  { lag: 6, respondsAt: 0, now: 9, is: "promoted" },
+  { lag: 1, respondsAt: 11, now: 11, is: "promoted" },
+  { lag: 1, respondsAt: 12, now: 12, is: "not promoted" },
   { lag: 0, respondsAt: 9, now: 11, is: "promoted" },
   { lag: 0, respondsAt: 9, now: 12, is: "not promoted" },
 ])(
@@ -172,6 +173,16 @@ test.each([
     );
   },
 );
+
+test("a learner whose last catch-up round was slow is promoted only after a quick one", () => {
+  const fixture = leader();
+  stepDurably(fixture, ...ticks(12));
+  acknowledge(fixture, l1, n2);
+  stepDurably(fixture, ...ticks(1));
+  expect(errorOf(fixture, { kind: "promote", id: l1 })).toMatchObject({ kind: "notCaughtUp" });
+  stepDurably(fixture, ...ticks(1));
+  expect(errorOf(fixture, { kind: "promote", id: l1 })).toBeNull();
+});
 
 test("a learner that has not responded for an election timeout since its addition is not promoted", () => {
   const fixture = leader();

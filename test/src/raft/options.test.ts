@@ -97,7 +97,6 @@ test.each([
   "uncommittedBytesMax",
   "applyBytesMax",
   "applyLagEntriesMax",
-  "promoteLagEntriesMax",
 ])("%s cannot be 0", (option) => {
   expect(validateOptions({ ...options, [option]: 0 })).toMatchObject({ error: { option } });
 });

@@ -81,7 +81,6 @@ export const defaultOptions: Cluster["options"] = {
   uncommittedBytesMax: 65536,
   applyBytesMax: 4096,
   applyLagEntriesMax: 1000,
-  promoteLagEntriesMax: 5,
   leasePromiseMs: 0,
   earlierPromiseMs: 0,
 };

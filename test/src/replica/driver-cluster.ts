@@ -324,7 +324,6 @@ export function driverOptions(id: NodeId, run: number) {
       uncommittedBytesMax: 1_000_000,
       applyBytesMax: 10_000,
       applyLagEntriesMax: 1000,
-      promoteLagEntriesMax: 100,
       leasePromiseMs: 0,
       earlierPromiseMs: 0,
     },

@@ -3,7 +3,11 @@ import { toLogIndex, toNodeId } from "../../../src/raft/types.ts";
 import { ReadIndexQueue } from "../../../src/replica/read-index.ts";
 
 function setUp(readTicksMax = 5) {
-  const reads = new ReadIndexQueue({ firstReadId: 100, readTicksMax });
+  const reads = new ReadIndexQueue({
+    firstReadId: 100,
+    readTicksMax,
+    raft: { tickMs: 100, electionTicks: 10 },
+  });
   const ends: string[] = [];
   const add = (name: string, deadlineMs = 1000) =>
     reads.add({ deadlineMs, settle: (end) => ends.push(`${name}: ${end.kind}`) });
@@ -28,6 +32,54 @@ describe("a linearizable read", () => {
     expect(ends).toEqual([]);
     reads.applied(toLogIndex(6));
     expect(ends).toEqual(["a: ready"]);
+  });
+
+  test("does not wait for the request of a background read, unless a client shares it", () => {
+    const { reads, ends, add } = setUp();
+    reads.add({ deadlineMs: 1000, isBackground: true, settle: () => ends.push("background") });
+    expect([reads.nextRequest(), reads.nextRequest()]).toEqual([100 + 2 ** 48, undefined]);
+    add("a");
+    expect(reads.nextRequest()).toBe(101);
+    add("b");
+    expect(reads.nextRequest()).toBeUndefined();
+    // The mark does not make the earlier request count for the later reads.
+    reads.ready(100 + 2 ** 48, toLogIndex(1), toLogIndex(1));
+    expect(ends).toEqual(["background"]);
+  });
+
+  test("in the background is retried only after an election timeout, or for a new leader", () => {
+    const { reads } = setUp(1);
+    const retried = () => (reads.nextRequest() ?? 2 ** 48) - 2 ** 48;
+    const follow = (leaderId, term) => reads.roleChanged({ leaderId, term });
+    reads.add({ deadlineMs: Number.POSITIVE_INFINITY, isBackground: true, settle: () => {} });
+    expect(retried()).toBe(100);
+    reads.dropped(100 + 2 ** 48);
+    follow(null, 1);
+    expect(retried()).toBe(0);
+    follow("n2", 1);
+    expect(retried()).toBe(101);
+
+    reads.dropped(101 + 2 ** 48);
+    follow(null, 1);
+    follow("n2", 1);
+    reads.expire(5000);
+    reads.expire(5999);
+    expect(retried()).toBe(0);
+    reads.expire(6000);
+    expect(retried()).toBe(102);
+
+    reads.dropped(102 + 2 ** 48);
+    follow("n2", 2);
+    expect(retried()).toBe(103);
+  });
+
+  test("of a client is retried as soon as the same leader is known again", () => {
+    const { reads, add } = setUp();
+    reads.roleChanged({ leaderId: "n2", term: 1 });
+    add("a");
+    reads.dropped(reads.nextRequest());
+    reads.roleChanged({ leaderId: "n2", term: 1 });
+    expect(reads.nextRequest()).toBe(101);
   });
 
   test("that arrives during a request shares the next request, not the current one", () => {

@@ -61,27 +61,34 @@ test("a snapshot that exceeds the size limit is discarded", async () => {
   expect(store.received).toBe(undefined);
 });
 
-test("a transfer that repeats a chunk or never finishes times out", async () => {
+test("a transfer that only repeats a chunk times out", async () => {
   vi.useFakeTimers();
-  try {
-    const { transfer, store, events } = new Peer(n2, none, { idleMsMax: 100, transferMsMax: 960 });
-    await transfer.receiveChunk(n1, header("a", 0), one);
+  onTestFinished(() => void vi.useRealTimers());
+  const { transfer, store, events } = new Peer(n2, none, { idleMsMax: 100 });
+  await transfer.receiveChunk(n1, header("a", 0), one);
+  await vi.advanceTimersByTimeAsync(60);
+  await transfer.receiveChunk(n1, header("a", 0), one);
+  await vi.advanceTimersByTimeAsync(60);
+  expect(store.received).toBe(undefined);
+  expect(events.at(-1)).toMatchObject({ reason: "no chunk within 100 ms" });
+});
+
+test.each([
+  ["the next chunk", header("a", 1), [1]],
+  ["a chunk that is stored already", header("a", 0), undefined],
+  ["another transfer", header("b", 1), undefined],
+])("only bytes of the next chunk restart the idle timeout: %s", async (_, arriving, received) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const { transfer, store } = new Peer(n2, none, { idleMsMax: 100 });
+  await transfer.receiveChunk(n1, header("a", 0), one);
+  for (let part = 0; part < 5; part++) {
+    transfer.noteArriving(arriving);
     await vi.advanceTimersByTimeAsync(60);
-    await transfer.receiveChunk(n1, header("a", 0), one);
-    await vi.advanceTimersByTimeAsync(60);
-    expect(store.received).toBe(undefined);
-    expect(events.at(-1)).toMatchObject({ reason: "no chunk within 100 ms" });
-    let taken = 0;
-    while ((await transfer.receiveChunk(n1, header("b", taken), one)).kind === "next") {
-      taken += 1;
-      await vi.advanceTimersByTimeAsync(60);
-    }
-    expect(taken).toBe(17);
-    expect(store.received).toBe(undefined);
-    expect(events.at(-1)).toMatchObject({ reason: "timed out after 960 ms" });
-  } finally {
-    vi.useRealTimers();
   }
+  expect(store.received).toEqual(received);
+  await vi.advanceTimersByTimeAsync(60);
+  expect(store.received).toBe(undefined);
 });
 
 const refuse = async () => ({ kind: "refused", reason: "no space left on device" }) as const;
@@ -180,19 +187,25 @@ test("the idle timeout of a transfer does not end the one that replaces it", asy
   expect(store.received).toEqual([7]);
 });
 
-test.each([
-  [400, true],
-  [600, false],
-])("with %i ms per chunk and 500 allowed, a long transfer succeeds: %s", async (ms, delivered) => {
+test("a transfer that makes progress may take hours", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const limits = { transferMsMax: 1000, roundTripMsMax: 500 };
-  const { transfer } = new Peer(n2, none, limits);
+  const { transfer } = new Peer(n2, none, { idleMsMax: 100_000 });
   const distant = async (_: unknown, sent: ChunkHeader, chunk: Uint8Array) => {
-    await new Promise((resolve) => setTimeout(resolve, ms));
+    await new Promise((resolve) => setTimeout(resolve, 60_000));
     return transfer.receiveChunk(n1, sent, chunk);
   };
-  const sent = new Peer(n1, distant, { ...limits, chunks: [...Array(20).fill(1), 0] }).send();
-  await vi.advanceTimersByTimeAsync(20_000);
-  expect(await sent).toBe(delivered);
+  const sent = new Peer(n1, distant, { chunks: [...Array(200).fill(1), 0] }).send();
+  await vi.advanceTimersByTimeAsync(4 * 3_600_000);
+  expect(await sent).toBe(true);
+});
+
+test("the first failed attempt at a chunk is reported at once, and then the failed transfer", async () => {
+  const sender = new Peer(n1, none, { chunks: [1, 0], attemptsMax: 3 });
+  expect(await sender.send()).toBe(false);
+  expect(sender.events).toMatchObject([
+    { kind: "sendingStarted" },
+    { kind: "sendingInterrupted", peer: n2, reason: "not connected" },
+    { kind: "sendingEnded", reason: "not connected" },
+  ]);
 });

@@ -134,8 +134,6 @@ export class Peer {
       attemptsMax: 3,
       retryDelayMs: 1,
       failureDelayMsMax: 1000,
-      transferMsMax: 60_000,
-      roundTripMsMax: 0,
       idleMsMax: 60_000,
       receivedBytesMax: 1000,
       newTransferId: () => `${id}-${++transfers}`,

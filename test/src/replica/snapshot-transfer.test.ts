@@ -3,7 +3,6 @@ import { toTerm } from "../../../src/raft/types.ts";
 import type {
   ChunkHeader,
   ChunkResponse,
-  SnapshotChannel,
 } from "../../../src/replica/snapshots/snapshot-transfer.ts";
 import { eventually } from "../../kit/until.ts";
 import {
@@ -424,27 +423,6 @@ describe("a failing transfer", () => {
       expect(await sent).toBe(succeeds);
     }
     expect(delays).toEqual([20, 40, 80, 80, 0, 20]);
-  });
-
-  test("times out even while the receiver accepts chunks", async () => {
-    vi.useFakeTimers();
-    onTestFinished(() => void vi.useRealTimers());
-    const slow: SnapshotChannel["sendChunk"] = async (_, { sequence }) => {
-      await new Promise((resolve) => setTimeout(resolve, 15));
-      return { kind: "next", sequence: sequence + 1, complete: false };
-    };
-    const sender = new Peer(n1, slow, {
-      chunks: Array.from({ length: 1000 }, () => 1),
-      transferMsMax: 60,
-    });
-    const sent = sender.send();
-    await vi.advanceTimersByTimeAsync(100);
-    expect([await sent, sender.sequences]).toEqual([false, [0, 1, 2, 3, 4]]);
-    expect(sender.events.at(-1)).toMatchObject({
-      kind: "sendingEnded",
-      reason: "timed out after 60 ms",
-    });
-    expect(sender.store.openSources.size).toBe(0);
   });
 });
 

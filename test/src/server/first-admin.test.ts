@@ -119,7 +119,7 @@ test("a supplied token becomes the first administrator's, and a later one is ign
   await start(later);
   expect(logged).toEqual([expect.stringContaining("KEYHOLD_ADMIN_TOKEN_FILE is not valid")]);
   expect((await fresh.node.identify(supplied, { timeoutMs })).ok).toBe(true);
-  expect((await fresh.node.identify(later, { timeoutMs })).ok).toBe(false);
+  expect((await fresh.node.identify(later, { timeoutMs })).error?.kind).toBe("unauthenticated");
   expect(readdirSync(dataDir)).toEqual([]);
 });
 

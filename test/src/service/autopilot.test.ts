@@ -43,10 +43,11 @@ function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
   const driver = {
     raft: {
       options: { id: "a", tickMs: 50, electionTicks: 10 },
-      status: { role: "leader", membership, memberships: [], appliedIndex: 1 },
+      status: { commitIndex: 1, role: "leader", membership, memberships: [], appliedIndex: 1 },
       progress: () =>
         [...membership.voters, ...learners].map((id) => ({
           id,
+          matchIndex: 1,
           silentTicks: silent.includes(id) ? 11 : 0,
         })),
       promotionError: () => null,

@@ -2,7 +2,10 @@
 import { expect, test } from "vitest";
 import { thisNode } from "../../../src/machine/caller.ts";
 import { runQuery } from "../../../src/machine/reads/run-query.ts";
-import { listRecords, readChangeRecord } from "../../../src/service/config/change-records.ts";
+import {
+  listRecords,
+  readChangeRequestDetail,
+} from "../../../src/service/config/change-records.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 
 function readerOf({ tables }: MachineFixture) {
@@ -13,7 +16,7 @@ function readerOf({ tables }: MachineFixture) {
     reads: () => ({ caller: thisNode, timeoutMs: 1_000 }),
   };
   return {
-    get: async (id: number) => (await readChangeRecord(call, id)).value,
+    get: async (id: number) => (await readChangeRequestDetail(call, id)).value,
     async states() {
       const { items } = (await listRecords(call, { prefix: "", before: null, limit: 10 })).value;
       return items.map(({ id, head }) => `${id} ${head.decision?.state ?? "pending"}`);

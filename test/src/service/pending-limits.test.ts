@@ -97,7 +97,6 @@ describe("a node without a majority", () => {
         const errors: unknown[] = [];
         const all = Array.from({ length: 50 }, async () => {
           const result = await ask();
-          expect(result.ok).toBe(false);
           errors.push(result.error);
         });
         const { pendingProposals, pendingReads } = real.node.status();
@@ -111,6 +110,8 @@ describe("a node without a majority", () => {
         expect(atOnce).toEqual(
           Array.from({ length: 50 - max }, () => ({ kind: "overloaded", limit, max })),
         );
+        const kind = name.endsWith("of a revision") ? "revisionNotReached" : "noLeader";
+        expect(errors.slice(50 - max)).toMatchObject(Array(max).fill({ kind }));
         expect(real.node.status()).toMatchObject({ pendingProposals: 0, pendingReads: 0 });
       }
     });

@@ -22,6 +22,8 @@ const led: Status = {
   quarantined: false,
   voteWithheld: null,
   diverged: false,
+  isBehind: false,
+  snapshotReceiving: null,
   replacedBy: null,
   foreignPeers: [],
   members: [member("n1"), member("n2"), member("n3")],
@@ -163,4 +165,25 @@ test("a lack of space for a snapshot is shown only while the node waits for its 
   expect(check("state", { quarantined: true }, options)?.detail).toContain("no space");
   expect(check("state", { quarantined: true })?.detail).not.toContain("no space");
   expect(check("state", {}, options)?.detail).toBe("complete");
+});
+
+describe("a follower that cannot serve reads", () => {
+  const behind = { isBehind: true };
+
+  test("says what to check, or how much of a snapshot it has", () => {
+    const snapshotReceiving = { peer: toNodeId("n2"), chunks: 2, bytes: 4096 };
+    expect([
+      check("applied", behind),
+      check("applied", { ...behind, snapshotReceiving }),
+      check("applied", behind, { lacksSnapshotSpace: true }),
+    ]).toMatchObject([
+      { reason: "behind", detail: expect.stringMatching(/behind the leader n2.*its disk and the/) },
+      { reason: "behind", detail: expect.stringContaining("snapshot, and has stored 4096") },
+      { reason: "behind", detail: expect.stringContaining("no space for the leader's snapshot") },
+    ]);
+  });
+
+  test.each([{ leaderId: null }, { quarantined: true }])("gives only the cause if %o", (cause) => {
+    expect(check("applied", { ...behind, ...cause })).toMatchObject({ ok: true });
+  });
 });

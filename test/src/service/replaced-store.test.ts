@@ -65,7 +65,7 @@ test("a replaced node ends its watches and lock waits, also a wait that was on i
   node.setReplacedBy("later");
 
   for (const wait of [waiting, onItsWay]) expect((await settled(wait)).value.kind).toBe("queued");
-  expect(watch.value.next({ batchesMax: 1, bytesMax: 1 }).ok).toBe(false);
+  expect(watch.value.next({ batchesMax: 1, bytesMax: 1 }).error?.kind).toBe("noLeader");
   expect(await node.confirmCurrent(call)).toEqual(replaced);
   expect(node.currentForMs()).toBe(0);
 });

@@ -64,7 +64,10 @@ test("a new schema is checked against existing values page by page, and against 
   await run(0, make.put("n/149", "1"));
   const [schema, value] = await Promise.all([run(1, numbers), run(0, make.put("n/new", '"text"'))]);
   // One of them was first, and the other is rejected.
-  expect([schema?.ok, value?.ok].toSorted()).toEqual([false, true]);
+  expect([schema, value].map((end) => end?.ok || end?.error.kind).toSorted()).toEqual([
+    "schemaViolation",
+    true,
+  ]);
 });
 
 test("policies set together or concurrently stay within their limit", async () => {
@@ -79,7 +82,12 @@ test("policies set together or concurrently stay within their limit", async () =
     error: { kind: "schemaViolation" },
   });
   const ends = await Promise.all([200, 201, 202, 203].map((from) => run(1, policies(from, 1))));
-  expect(ends.map((end) => end?.ok)).toEqual([true, true, false, false]);
+  expect(ends.map((end) => end?.ok || end?.error.kind)).toEqual([
+    true,
+    true,
+    "schemaViolation",
+    "schemaViolation",
+  ]);
   expect(
     await run(0, make.transaction([], { "_policies/0/": null, "_policies/new/": "{}" })),
   ).toMatchObject({ ok: true });
@@ -115,7 +123,7 @@ test("policies set together or concurrently count toward the same limit", async 
     run(0, policies("b", 20)),
     run(0, policies("c", 25)),
   ]);
-  expect(ends.map((end) => end?.ok)).toEqual([true, true, false]);
+  expect(ends.map((end) => end?.ok || end?.error.kind)).toEqual([true, true, "schemaViolation"]);
   expect(await run(0, policies("c", 24))).toMatchObject({ ok: true });
   expect(await run(0, policies("c", 1)), "one that is there").toMatchObject({ ok: true });
   expect(await run(0, policies("d", 1))).toMatchObject({ error: { kind: "schemaViolation" } });

@@ -231,9 +231,15 @@ describe("a replica that a majority contradicts", () => {
         .map((i) => test.cluster.member(i).node)
         .find((node) => node.status().role === "leader");
     await test.runUntil(() => leaderOf() !== undefined);
-    const result = leaderOf().changeMembership(change, call);
-    await test.cluster.tick(5);
-    return result;
+    const results = [];
+    void leaderOf()
+      .changeMembership(change, call)
+      .then((result) => results.push(result));
+    await test.runUntil(() => results.length > 0);
+    // A removed node exits.
+    if (change.kind === "remove" && results[0].kind === "made")
+      test.cluster.member(Number(change.id.slice(1)) - 1).away = true;
+    return results[0];
   }
   const remove = (test, id: string, force = false) => changed(test, { kind: "remove", id, force });
   const stranding = { kind: "refused", refusal: { kind: "lastHealthyVoter", voters: ["n3"] } };

@@ -39,7 +39,7 @@ function leader(
   const successors = [];
   const driver = {
     raft: {
-      options: { id: "a", tickMs: 50, electionTicks: 10, promoteLagEntriesMax: 1000 },
+      options: { id: "a", tickMs: 50, electionTicks: 10 },
       status,
       progress: () =>
         [...voters, ...outgoing, ...learners].map((id) => ({
@@ -47,6 +47,7 @@ function leader(
           silentTicks: 0,
           flow: "replicate",
           matchIndex: 5000,
+          lagTicks: 10,
           ...troubles[id],
         })),
       promotionError: () => null,
@@ -94,7 +95,7 @@ test.each([
   { trouble: "is silent", b: silent },
   { trouble: "has never responded", b: { silentTicks: null } },
   { trouble: "receives a snapshot", b: { flow: "snapshot" } },
-  { trouble: "lags", b: { matchIndex: 3999 } },
+  { trouble: "lags", b: { matchIndex: 4999, lagTicks: 11 } },
 ])("one of three voters must not stop while another $trouble", async ({ b }) => {
   const { troubles, stop } = leader("abc");
   troubles["b"] = b;

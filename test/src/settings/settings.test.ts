@@ -501,7 +501,9 @@ test.each([
     const config = accepted({ env: { [name]: String(value) } });
     expect(config).toMatchObject(used);
     expect(config.warnings[0]).toContain(String(value));
-    expect(load({ env: { [name]: String(beyond) } }).ok).toBe(false);
+    expect(load({ env: { [name]: String(beyond) } }).error?.message).toContain(
+      `(from ${name}) is not an integer from`,
+    );
   },
 );
 

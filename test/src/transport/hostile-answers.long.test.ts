@@ -136,7 +136,7 @@ describe("a foreign server with an endless response", () => {
       timeoutMs: 2_000,
       expected: null,
     });
-    expect(asked).toMatchObject({ ok: false });
+    expect(asked).toMatchObject({ error: { kind: "unreachable" } });
     expect(target.calls()).toBe(0);
   });
 });

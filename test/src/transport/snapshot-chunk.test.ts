@@ -13,6 +13,7 @@ import {
   parseChunkResponse,
   snapshotPath,
 } from "../../../src/transport/snapshot-chunks.ts";
+import { SlowNetwork } from "../../kit/slow-network.ts";
 import { until } from "../../kit/until.ts";
 import { openRecorded, type Recorded, testAccess } from "./http-harness.ts";
 import {
@@ -484,4 +485,39 @@ test("two nodes can send each other chunks at the same time", async () => {
   ]);
   expect(answers).toEqual([next(4), next(13)]);
   expect([b.taken.map(({ from }) => from), back]).toEqual([["n1"], ["n2"]]);
+});
+
+describe("on a slow link", () => {
+  test("a chunk that outlasts its timeout arrives, and the receiver notes its progress", async () => {
+    await using network = new SlowNetwork({ bytesPerMs: 200 });
+    const noted: ChunkHeader[] = [];
+    const b = await open("n2", {
+      onSnapshotChunk: async () => next(4),
+      onSnapshotProgress: (header) => noted.push(header),
+    });
+    const a = await openSender(await network.relayUrl(b.address.peerUrl));
+    const chunk = new Uint8Array(1_200_000);
+    expect(await a.transport.sendChunk(n2, chunkName, chunk, 4000)).toEqual(next(4));
+    expect(noted[0]).toEqual(chunkName);
+    expect(noted.length).toBeLessThan(10);
+  });
+
+  test("a sender that has not asked for progress gets no interim response", async () => {
+    const noted: ChunkHeader[] = [];
+    const b = await open("n2", {
+      onSnapshotChunk: async () => next(4),
+      onSnapshotProgress: (header) => noted.push(header),
+    });
+    const released = chunkHeaders(chunkName, new Uint8Array(10_000));
+    const call = await post(b.address.peerUrl, { ...rawHeaders("n1", "n2"), ...released });
+    const interim: unknown[] = [];
+    call.on("information", (response) => interim.push(response));
+    let sent = 0;
+    await until(() => {
+      call.write(new Uint8Array(1));
+      return ++sent > 0 && noted.length > 0;
+    });
+    call.end(new Uint8Array(10_000 - sent));
+    expect([(await call.answer)?.status, interim]).toEqual([200, []]);
+  });
 });

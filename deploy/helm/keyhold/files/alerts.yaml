@@ -124,9 +124,9 @@ groups:
       - alert: KeyholdMemberLagging
         expr: |
           max by (namespace, cluster_id, member) (
-            keyhold_member_lag_entries
+            (keyhold_member_lag_entries > 1000 or keyhold_member_lag_entries and keyhold_member_lagging == 1)
             * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
-          ) > 1000
+          )
         for: 10m
         labels:
           severity: warning
@@ -352,3 +352,16 @@ groups:
         annotations:
           summary: 'Cluster {{ $labels.cluster_id }} has {{ $value }} scheduled jobs that are {{ $labels.health }}.'
           runbook: docs/operations/troubleshooting.md#a-job-is-unhealthy
+
+      - alert: KeyholdValueRejected
+        expr: |
+          sum by (namespace, cluster_id) (
+            keyhold_clients_rejecting
+            * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
+          ) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster_id }} has {{ $value }} clients that reject a stored value.'
+          runbook: docs/operations/troubleshooting.md#clients-reject-a-value

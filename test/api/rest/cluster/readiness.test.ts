@@ -19,6 +19,7 @@ test.each([
   [[], {}],
   [["no_leader"], { leaderId: null }],
   [["apply_lag"], { commitIndex: 5_000 }],
+  [["behind"], { isBehind: true }],
   [["replaced"], { replacedBy: "later" }],
   [["diverged"], { diverged: true }],
   [["no_leader", "quarantined"], { leaderId: null, quarantined: true }],

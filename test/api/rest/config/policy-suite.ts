@@ -7,6 +7,11 @@ import { until } from "../../../kit/until.ts";
 export function describePolicies(api: () => TestApi): void {
   const put = (key: string, body: object, headers = {}) =>
     send(api(), "PUT", `/v1/config/${key}`, { body, headers });
+  const store = async (key: string, body: object, status = 201) => {
+    const response = await put(key, body);
+    expect(response.status, key).toBe(status);
+    return response;
+  };
 
   test("a write is rejected if it lacks what its prefix's policy requires", async () => {
     await until(() => api().service.status().clusterVersion >= schemasSinceVersion);
@@ -44,9 +49,9 @@ export function describePolicies(api: () => TestApi): void {
   });
 
   test("the condition that a node adds to a patch or rollback does not satisfy a policy", async () => {
-    const toRevision = (await put("strict/a", { a: 1 })).body["modRevision"];
-    const etag = String((await put("strict/a", { a: 2 })).headers["etag"]);
-    await put("_policies/strict/", { preconditionRequired: true });
+    const toRevision = (await store("strict/a", { a: 1 })).body["modRevision"];
+    const etag = String((await store("strict/a", { a: 2 }, 200)).headers["etag"]);
+    await store("_policies/strict/", { preconditionRequired: true });
     const patch = (headers = {}) =>
       send(api(), "PATCH", "/v1/config/strict/a", { headers, body: { a: 3 } });
     const rollBack = (more = {}) =>
@@ -58,9 +63,9 @@ export function describePolicies(api: () => TestApi): void {
   });
 
   test("policies are listed with their usage, for callers that may read the whole prefix", async () => {
-    await put("shown/a", { a: 1 });
-    await put("_policies/shown/", { keysMax: 7, keptVersionsMax: 5, keptMsMax: 1_000 });
-    await put("shown/b", {});
+    await store("shown/a", { a: 1 });
+    await store("_policies/shown/", { keysMax: 7, keptVersionsMax: 5, keptMsMax: 1_000 });
+    await store("shown/b", {});
     const { body } = await send(api(), "GET", "/v1/policies");
     const policy = { keysMax: 7, keptVersionsMax: 5, keptMsMax: 1_000 };
     expect(body["items"]).toContainEqual({
@@ -72,12 +77,14 @@ export function describePolicies(api: () => TestApi): void {
     });
     const { on, admin, principal } = await startGuardedApi();
     await until(() => on.service.status().clusterVersion >= schemasSinceVersion);
-    for (const prefix of ["a/", "b/"])
-      await sendAs(on, admin, {
+    for (const prefix of ["a/", "b/"]) {
+      const { status } = await sendAs(on, admin, {
         method: "PUT",
         path: `/v1/config/_policies/${prefix}`,
         body: { keysMax: 1, sensitive: true },
       });
+      expect(status).toBe(201);
+    }
     const seenBy = async (prefix: string) => {
       const token = await principal([{ kind: "config", verbs: ["read"], prefix }]);
       return (await sendAs(on, token, { method: "GET", path: "/v1/policies" })).body;
@@ -99,8 +106,8 @@ export function describePolicies(api: () => TestApi): void {
   });
 
   test("a patch can exceed the quota of its prefix", async () => {
-    await put("notes/a", { text: "" });
-    await put("_policies/notes/", { bytesMax: 20 });
+    await store("notes/a", { text: "" });
+    await store("_policies/notes/", { bytesMax: 20 });
     const headers = { "content-type": "application/merge-patch+json" };
     const patched = await send(api(), "PATCH", "/v1/config/notes/a", {
       headers,

@@ -51,6 +51,51 @@ export function describeJobs(api: () => TestApi): void {
       expect(await outcomeOf(call)).toBe("job_not_found");
   });
 
+  test("a job is paused, triggered, cancelled and resumed", async () => {
+    const control = (action: string, body = {}) => post(`jobs/stop/a/${action}`, body);
+    for (const action of ["pause", "resume", "trigger", "cancel"]) {
+      expect(await outcomeOf(control(action))).toBe("job_not_found");
+      expect(await outcomeOf(control(action, { reason: "é".repeat(513) }))).toBe("invalid_request");
+    }
+    const { fence } = (await start("stop/a", 5)).body;
+    const { paused } = (await control("pause", { reason: "" })).body;
+    expect(paused).toMatchObject({ by: "a client at 127.0.0.1", reason: null });
+    expect((await get("jobs?prefix=stop/")).body["items"]).toMatchObject([{ paused }]);
+    expect((await send(api(), "GET", "/metrics")).text).toMatch(/^keyhold_jobs_paused [1-9]/m);
+    expect((await start("stop/a", 6)).body).toMatchObject({
+      code: "tick_taken",
+      skipped: "paused",
+      run: null,
+    });
+
+    expect((await control("cancel", { by: "ann", reason: "bad rows" })).body).toMatchObject({
+      run: { tick: 5, outcome: "failed", cancelled: true },
+      withdrawn: [],
+    });
+    expect((await post("locks/stop/a/verify", { fence })).body["broken"]).toMatchObject({
+      by: "ann",
+      reason: "the run was cancelled: bad rows",
+      cancellation: { reason: "bad rows" },
+    });
+    expect(await outcomeOf(control("cancel"))).toBe("run_not_found");
+    expect((await remove("jobs/stop/a")).body).toMatchObject({ code: "job_blocked", paused: true });
+
+    const { tick } = (await control("trigger", { by: "bob", reason: "again" })).body;
+    expect((await get("jobs/stop/a")).body["retry"]).toMatchObject({
+      tick,
+      by: "bob",
+      reason: "again",
+      triggered: true,
+    });
+    expect(await outcomeOf(control("cancel", { tick: 5 }))).toBe("run_not_found");
+    expect((await start("stop/a", tick)).body).toMatchObject({ tick, triggered: true });
+    expect((await control("resume")).body).toEqual({ name: "stop/a", changed: true });
+    const { body } = await get("jobs/stop/a");
+    expect(body).not.toHaveProperty("paused");
+    const [{ to }] = body["skipped"];
+    expect((await start("stop/a", to === tick ? to - 1 : to)).body["skipped"]).toBe("wasPaused");
+  });
+
   test("a long error is stored, cut between characters", async () => {
     const { fence } = (await start("long", 1)).body;
     await post("jobs/long/finish", { fence, outcome: "failed", error: `x${"é".repeat(999)}` });

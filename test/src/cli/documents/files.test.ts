@@ -44,7 +44,8 @@ describe("a value on the command line", () => {
   });
 
   test("malformed JSON is rejected", () => {
-    for (const text of ['{"a":', "[1,", '"x']) expect(typedArgument(text).ok, text).toBe(false);
+    for (const text of ['{"a":', "[1,", '"x'])
+      expect(typedArgument(text).error, text).toContain("looks like JSON but is not valid");
   });
 });
 
@@ -61,7 +62,9 @@ describe("a file's content type comes from its extension, or else from its conte
 
   test("bytes stay bytes, and an invalid .json file is rejected", () => {
     expect(typedFile("-", bytes, undefined)).toEqual({ ok: true, value: { value: bytes } });
-    expect(typedFile("a.json", Buffer.from("{"), undefined).ok).toBe(false);
+    expect(typedFile("a.json", Buffer.from("{"), undefined).error).toContain(
+      "a.json is not valid JSON",
+    );
   });
 });
 
@@ -162,7 +165,9 @@ describe("an export", () => {
       value: { exportedFrom: undefined, entries: new Map([["a/b", { value: { c: 1 } }]]) },
     });
     for (const text of ["[1]", "text", "a: b: c", ""])
-      expect(readDocument(text).ok, text).toBe(false);
+      expect(readDocument(text).error, text).toContain(
+        text === "a: b: c" ? "is not valid YAML" : "contains no keys",
+      );
   });
 
   const origin = { storeId: "5e1", revision: 7, prefix: "a/" };

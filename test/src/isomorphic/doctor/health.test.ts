@@ -46,6 +46,45 @@ test.each([
   ]);
 });
 
+test("a voter that says that it is behind is reported once, and does not count", () => {
+  const view = viewWith({}, { notReady: [{ reason: "behind", detail: "why" }] });
+  expect([view.votersUp, consoleTone(view)]).toEqual([2, "warn"]);
+  expect(problemsOf(view)).toEqual([
+    expect.stringContaining("(n2 is behind the leader): one more failure will lose the quorum"),
+    "n2 is not ready (behind): why",
+  ]);
+});
+
+test.each([
+  [{ lagging: true, matchIndex: 4999 }, "is too slow to store the leader's entries"],
+  [{ lagging: false, matchIndex: 10 }, undefined],
+  [{ matchIndex: 10 }, "is more than 1000 entries behind the leader"],
+])("the leader's report %o decides whether a voter is behind", (report, behind) => {
+  const reported = members.map((one) => ({
+    ...one,
+    ...(one.id === "n2" ? report : { matchIndex: 5000 }),
+  }));
+  const view = viewWith({ commitIndex: 5000, members: reported });
+  expect(view.members.map((one) => one.behind)).toEqual([undefined, behind, undefined]);
+});
+
+test("the console does not count a voter that lags, and says what to check", () => {
+  const reported = members.map((one) => ({ ...one, lagging: one.id === "n2" }));
+  const view = viewWith({ members: reported, term: 4 });
+  expect(healthOf(view.members.map((one) => ({ ...one, status: one.own })))).toEqual({
+    tone: "warn",
+    headline: "One more failure loses the quorum",
+    advice:
+      "2 of 3 voters are available. n1 is the leader in term 4. Check the disk and the network of n2, or replace it.",
+  });
+});
+
+test("followers that cannot serve reads count toward the quorum while they store entries", () => {
+  const behind = { notReady: [{ reason: "behind", detail: "" }] };
+  const reported = members.map((one) => ({ ...one, lagging: false }));
+  expect(viewWith({ members: reported }, behind, behind).votersUp).toBe(3);
+});
+
 test("doctor groups the members by master key, and ignores those that report none", () => {
   const [a, b] = [{ encryptionKeyId: "aa" }, { encryptionKeyId: "bb" }];
   expect(problemsOf(viewWith(a, b, a))).toEqual([

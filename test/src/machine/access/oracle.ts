@@ -314,8 +314,8 @@ class Judge {
         return why.endsLease || this.#mayUseLock(change.name);
       case "lockReleased": {
         const { name, leaseId, reason } = change;
-        // The retry of a job takes its free lock and releases it.
-        if (reason === "broken" || why.body.kind === "jobRetry")
+        // To wake its schedulers, a job takes its free lock and releases it.
+        if (reason === "broken" || /^job(Retry|Resume|Trigger)$/.test(why.body.kind))
           return this.#may("break", "lock", name);
         return reason === "leaseEnded"
           ? why.endsLease

@@ -68,6 +68,12 @@ export function* commands(machine: MachineFixture): Generator<CommandBody, void,
     yield make.finishJob(name, run.fence, "failed", "x".repeat(512));
   }
   yield { kind: "jobRetry", name, tick: null };
+  const reason = "x".repeat(1_024);
+  yield make.startJob(name, 12);
+  yield { kind: "jobPause", name, by: null, reason };
+  yield { kind: "jobTrigger", name, by: null, reason };
+  yield { kind: "jobCancel", name, by: null, reason, tick: null };
+  yield { kind: "jobResume", name, reason };
   yield make.startJob("jobs/kept", 1);
   yield { kind: "jobDelete", name };
 

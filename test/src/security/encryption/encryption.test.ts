@@ -35,9 +35,9 @@ test("a record that was changed, truncated or moved does not decrypt", () => {
   expect(keys.decrypt(record, "there")).toEqual({ ok: false, error: { kind: "altered" } });
   for (const at of record.keys())
     expect([
-      keys.decrypt(flipped(record, at), "here").ok,
-      keys.decrypt(record.subarray(0, at), "here").ok,
-    ]).toEqual([false, false]);
+      keys.decrypt(flipped(record, at), "here").error?.kind,
+      keys.decrypt(record.subarray(0, at), "here").error?.kind,
+    ]).toEqual([expect.stringMatching(/^(unknownKey|altered)$/), "altered"]);
 });
 
 test("no nonce is reused, even after a restart with the same key", () => {
@@ -54,13 +54,13 @@ test("the first key of a file encrypts and all decrypt; errors do not quote the 
   const both = parsed.ok ? parsed.value : expect.unreachable();
   expect([
     both.decrypt(keys.encrypt(plain, ""), "").ok,
-    keys.decrypt(both.encrypt(plain, ""), "").ok,
-  ]).toEqual([true, false]);
+    keys.decrypt(both.encrypt(plain, ""), "").error?.kind,
+  ]).toEqual([true, "unknownKey"]);
   expect(parseKeyFile("\nhunter2")).toEqual({
     ok: false,
     error: "line 2 is not a key: a key is a line of 64 hex digits (openssl rand -hex 32)",
   });
-  expect(parseKeyFile("# none").ok).toBe(false);
+  expect(parseKeyFile("# none").error).toContain("it holds no key");
 });
 
 const encrypted = (pieces: readonly Buffer[]) => buffer(encryptStream(Readable.from(pieces), keys));

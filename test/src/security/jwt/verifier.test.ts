@@ -125,7 +125,9 @@ test("a flood of forged tokens is bounded, and does not delay one that is known,
 test.each(["", "null", '{"keys":1}', '{"keys":[{"kty":"oct","k":"c2VjcmV0"}]}'])(
   "%j is not a set of public keys",
   (text) => {
-    expect(parseKeySet(text).ok).toBe(false);
+    expect(parseKeySet(text).error).toContain(
+      text.includes("oct") ? "contains a private key" : "is not a JWK Set",
+    );
   },
 );
 

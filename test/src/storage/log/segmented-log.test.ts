@@ -90,12 +90,16 @@ test.each([
   { bytes: 20_000, isSparse: false },
 ])("after writes of $bytes bytes, the next segment is sparse: $isSparse", async (each) => {
   const folder = await newLog();
-  const log = openLog(folder, { segmentBytes: 4 * MIB });
+  const log = openLog(folder, { segmentBytes: 2 * MIB });
   const entries: Entry[] = [];
-  while (entries.length < 20) {
+  const writeNext = () => {
     entries.push(command(entries.length + 1, 1, each.bytes));
-    await write(log, { entries: entries.slice(-1) });
-  }
+    return write(log, { entries: entries.slice(-1) });
+  };
+  while (entries.length < 20) await writeNext();
+  // The next segment may have been begun before those writes, but not the one after it.
+  const later = log.end.segment + 2;
+  while (log.end.segment < later) await writeNext();
   await log.close();
   const { blocks, size } = statSync(
     join(folder, `${String(log.end.segment).padStart(8, "0")}.log`),

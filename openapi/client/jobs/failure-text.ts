@@ -1,0 +1,43 @@
+/** Describes what a job threw or returned: briefly for the cluster, and in full for the log. */
+import type { JobError } from "./options.ts";
+
+/** Describes an Error, the error of a `Result`, a failed `Response`, or any other thrown value. */
+export function describeFailure(cause: unknown): string {
+  if (typeof cause !== "object" || cause === null) return String(cause) || "an empty string";
+  const { message, code, detail, status, name } = cause as Readonly<Record<string, unknown>>;
+  if (typeof message === "string" && message !== "") return message;
+  const parts = [code, detail].filter((part) => typeof part === "string");
+  if (parts.length > 0) return parts.join(": ");
+  if (typeof status === "number") return `status ${status}`;
+  return typeof name === "string" ? name : "an error without a message";
+}
+
+const errorsMax = 10;
+
+/**
+ * The error's sentence, followed by the stack of what the job threw and the stacks of its causes.
+ * Other properties are left out, because an HTTP client's error has the request's credentials.
+ */
+export function logTextOf({ code, detail, cause }: JobError): string {
+  // With other codes, the cause is a failed request to the cluster, which `detail` describes.
+  if (code !== "job_failed" && code !== "job_interrupted") return detail;
+  const parts = [detail];
+  // The loop also visits the errors that it adds, each once.
+  const errors = new Set([cause]);
+  for (const error of errors) {
+    if (error === undefined || error === null) continue;
+    const { stack, cause: inner, errors: several } = error as Readonly<Record<string, unknown>>;
+    const summary = describeFailure(error);
+    const label = error === cause ? "" : "Caused by: ";
+    if (typeof stack === "string" && stack !== "") {
+      // A stack lacks a message that was set later, and in Firefox and Safari any message.
+      const isNamed = error === cause || stack.includes(summary);
+      parts.push(label + (isNamed ? stack : `${summary}\n${stack}`));
+    } else if (!parts.some((part) => part.includes(summary))) parts.push(label + summary);
+    // Node.js reports a host with several addresses as an AggregateError without a message.
+    for (const next of [inner, ...(Array.isArray(several) ? several : [])])
+      if (next !== undefined && errors.size < errorsMax) errors.add(next);
+  }
+  // Indented, so that no line of a message looks like a log entry of its own.
+  return parts.join("\n").replaceAll("\n", "\n  ");
+}

@@ -1,0 +1,129 @@
+/** Polls the list of clients until all have handled the changes up to one revision. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { ConnectedClient, KeyholdClient } from "../../../openapi/client/index.ts";
+import { err, ok, type Result } from "../../base/result.ts";
+import {
+  byUrgency,
+  type ClientList,
+  distinctClients,
+  type ListFailure,
+  listClients,
+} from "../../isomorphic/doctor/client-list.ts";
+import { timeLimitSignal } from "../../system/time-limit.ts";
+import { exitOf } from "../terminal/exit-codes.ts";
+
+/** `disconnected`: it was behind, and has not reported again on any node. */
+export type AwaitedClient = ConnectedClient & { readonly disconnected?: true };
+
+export type Progress = Omit<ClientList, "items"> & {
+  /** One for each client, the most urgent first. */
+  readonly items: readonly AwaitedClient[];
+  /**
+   * `unlisted`: the listed clients are current, but those of a silent member have not had the time
+   * to appear on another node.
+   */
+  readonly result: "current" | "rejected" | "behind" | "no_reports" | "unlisted";
+};
+
+/**
+ * The SDK leaves a silent node within 6 s, and then has to connect to another one. Until then, its
+ * program lacks the change and is in no list, so there is no state that could be awaited instead.
+ */
+export const moveMs = 8_000;
+const periodMs = 250;
+
+/** Remembers each client from one list to the next, because a client that moves is in neither. */
+export class ClientTracker {
+  readonly #reporting = new Map<string, AwaitedClient>();
+  #hasUnlisted: boolean | undefined;
+
+  /** `elapsedMs` is the time from the first list to the request for this one. */
+  update(list: ClientList, elapsedMs: number): Progress {
+    // A member that is too old is no reason to wait, because its clients have no reason to move.
+    this.#hasUnlisted ??= list.missing.some(({ reason }) => reason !== "too_old");
+    for (const [id, client] of this.#reporting)
+      if (client.state === "behind") this.#reporting.set(id, { ...client, disconnected: true });
+
+    const listed = distinctClients(list);
+    for (const client of listed) {
+      // An unknown client with a revision has reported that it cannot tell. Waiting would not help.
+      const isReporting = client.state !== "unknown" || client.revision !== null;
+      if (isReporting && !this.#lacksWatches(client)) this.#reporting.set(client.id, client);
+    }
+
+    const unknown = listed.filter(({ id }) => !this.#reporting.has(id));
+    const items = [...this.#reporting.values(), ...unknown].sort(byUrgency);
+    return { ...list, items, result: this.#resultOf(items[0], elapsedMs) };
+  }
+
+  /** After a move, one live config can be current before another has reopened its watch. */
+  #lacksWatches({ id, state, prefixes }: ConnectedClient): boolean {
+    const before = this.#reporting.get(id);
+    if (state === "rejected" || before?.state !== "behind") return false;
+    return before.prefixes.some((prefix) => !prefixes.includes(prefix));
+  }
+
+  #resultOf(mostUrgent: ConnectedClient | undefined, elapsedMs: number): Progress["result"] {
+    const state = mostUrgent?.state ?? "unknown";
+    if (state === "unknown") return "no_reports";
+    return state === "current" && this.#hasUnlisted && elapsedMs < moveMs ? "unlisted" : state;
+  }
+}
+
+type WaitOptions = {
+  readonly prefix: string;
+  readonly waitMs: number;
+  /** Called after each list that does not end the wait. */
+  readonly onWaiting: (progress: Progress, elapsedMs: number) => void;
+};
+
+/**
+ * Waits for the changes up to the revision of the first list. Resolves as soon as the result is
+ * `current` or `rejected`, and otherwise after `waitMs`. `failure` is set if the last list failed.
+ */
+export async function awaitClients(
+  client: Pick<KeyholdClient, "cluster">,
+  { prefix, waitMs, onWaiting }: WaitOptions,
+): Promise<Result<Progress & { readonly failure?: ListFailure }, ListFailure>> {
+  const signal = timeLimitSignal(waitMs);
+  const rest = () => delay(periodMs, undefined, { signal }).catch(() => {});
+  // The first list may take the whole request timeout, so that a short wait checks at least once.
+  let first = await listClients(client, { prefix });
+  while (!first.ok && isPassing(first.error) && !signal.aborted) {
+    await rest();
+    const again = await listClients(client, { prefix, signal });
+    if (again.ok || again.error.code !== "aborted") first = again;
+  }
+  if (!first.ok) return first;
+
+  const { storeId, revision } = first.value;
+  const beganMs = performance.now();
+  const tracker = new ClientTracker();
+  let progress = tracker.update(first.value, 0);
+  let failure: ListFailure | undefined;
+  while (progress.result !== "current" && progress.result !== "rejected" && !signal.aborted) {
+    onWaiting(progress, performance.now() - beganMs);
+    await rest();
+    const elapsedMs = performance.now() - beganMs;
+    const list = await listClients(client, { prefix, revision, signal });
+    if (list.ok) {
+      if (list.value.storeId !== storeId) return err(storeChanged);
+      progress = tracker.update(list.value, elapsedMs);
+      failure = undefined;
+    } else if (list.error.code !== "aborted") {
+      // Behind a load balancer, a request can reach a member that is too old for the route.
+      if (!isPassing(list.error) && list.error.code !== "not_found") return list;
+      failure = list.error;
+    }
+  }
+  return ok({ ...progress, ...(failure && { failure }) });
+}
+
+const storeChanged = {
+  code: "store_changed",
+  detail: "the cluster's store was replaced, so the changes may be lost",
+};
+
+function isPassing({ code }: ListFailure): boolean {
+  return exitOf(code) === "unavailable";
+}

@@ -1,0 +1,138 @@
+import type { Command } from "commander";
+import { defined } from "../../../openapi/client/options.ts";
+import {
+  type ClientState,
+  clientName,
+  type ListFailure,
+  listClients,
+  missingText,
+  rejectionsByKey,
+  rejectionText,
+  someOf,
+} from "../../isomorphic/doctor/client-list.ts";
+import { clientTable } from "../clients/table.ts";
+import { type AwaitedClient, awaitClients, moveMs, type Progress } from "../clients/wait.ts";
+import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { duration } from "../terminal/flag-values.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { formatDuration, plural } from "../terminal/text.ts";
+
+type Flags = { readonly wait?: number };
+
+/** A wait that takes longer than this says why. */
+const noticeAfterMs = 1_500;
+
+const description = `
+It lists the open sockets and event streams of all nodes. A program that only polls REST is not listed. A live config
+reports whether it is current, is behind or has rejected a value. Other watchers are unknown.
+
+With --wait, it exits with 0 once every reporting client has the changes that were made before the command began. It
+exits with 10 as soon as one rejects such a change. After the wait, it exits with 124 if a client is behind, and with 3 if
+no client reports. It only warns of unknown clients, and of members whose clients it cannot list. If a member is silent,
+it first gives that member's clients ${formatDuration(moveMs)} to move to another node, so wait for longer than that.`;
+
+export function defineClients(command: Command): void {
+  withClusterFlags(command, "table")
+    .argument("[prefix]", "show only the clients that watch keys under this prefix")
+    .option("--wait <time>", "wait until the clients have all changes made so far", duration)
+    .addHelpText(
+      "after",
+      `${description}\n${examples(
+        "keyhold clients",
+        "keyhold clients shop/",
+        "keyhold clients shop/ --wait 30s",
+      )}`,
+    )
+    .action(
+      onCluster<Flags, [string | undefined]>((session, prefix) => {
+        const { wait: waitMs } = session.flags;
+        return waitMs === undefined ? show(session, prefix) : wait(session, prefix ?? "", waitMs);
+      }),
+    );
+}
+
+async function show({ client, print }: Session<Flags>, prefix: string | undefined): Promise<Exit> {
+  const list = await listClients(client, defined({ prefix }));
+  if (!list.ok) return failToList(list.error);
+  const { items, missing } = list.value;
+  await print({ data: list.value, items, raw: namesOf(items), human: clientTable(items) });
+  if (items.length === 0)
+    say(prefix === undefined ? "No clients are connected." : `No client watches ${scope(prefix)}.`);
+  for (const member of missing) say(`Warning: ${missingText(member)}.`);
+  return "ok";
+}
+
+async function wait(session: Session<Flags>, prefix: string, waitMs: number): Promise<Exit> {
+  let announced: Progress["result"] | undefined;
+  const onWaiting = (progress: Progress, elapsedMs: number) => {
+    if (elapsedMs < noticeAfterMs || progress.result === announced) return;
+    announced = progress.result;
+    say(`Still waiting: ${obstacleOf(progress, prefix)}.`);
+  };
+  const waited = await awaitClients(session.client, { prefix, waitMs, onWaiting });
+  if (!waited.ok) return failToList(waited.error);
+
+  const { failure, ...progress } = waited.value;
+  const { items, missing, result, revision } = progress;
+  const [current, unknown] = [inState(items, "current"), inState(items, "unknown")];
+  await session.print({
+    data: progress,
+    items,
+    raw: namesOf(items),
+    human:
+      result === "current"
+        ? `${current.length === 1 ? "1 client has" : `${current.length} clients have`} all changes${prefix && ` to ${prefix},`} up to revision ${revision}`
+        : clientTable([...inState(items, "rejected"), ...inState(items, "behind")]),
+  });
+  if (unknown.length > 0)
+    say(
+      `Warning: the state of ${plural(unknown.length, "client")} is unknown, because a client does not report or cannot tell what its program sees: ${someOf(unknown.map(placeOf))}.`,
+    );
+  for (const member of missing) say(`Warning: ${missingText(member)}.`);
+  if (items.some(({ disconnected }) => disconnected))
+    say(
+      "Warning: a disconnected client may still run with old values. A later wait cannot see it.",
+    );
+  if (failure !== undefined) say(`Warning: the last check failed: ${failure.detail}`);
+
+  if (result === "current") return "ok";
+  if (result === "rejected") {
+    const texts = [...rejectionsByKey(items)].map(([key, by]) => rejectionText(key, by));
+    const more = texts.length > 3 ? [`and ${plural(texts.length - 3, "more key")}`] : [];
+    const what = [...texts.slice(0, 3), ...more].join("; ");
+    return fail("found", `${what}. \`keyhold doctor\` says how to roll back`);
+  }
+  const exit = result === "no_reports" ? "notFound" : "timedOut";
+  return fail(exit, `after ${formatDuration(waitMs)}, ${obstacleOf(progress, prefix)}`);
+}
+
+function obstacleOf({ result, items, revision }: Progress, prefix: string): string {
+  if (result === "no_reports") return `no client reports on ${scope(prefix)}`;
+  if (result === "unlisted")
+    return `the clients of a member that did not respond may lack the changes; they get ${formatDuration(moveMs)} to move to another node`;
+  const behind = inState(items, "behind");
+  const subject = behind.length === 1 ? "1 client has" : `${behind.length} clients have`;
+  return `${subject} not confirmed revision ${revision}: ${someOf(behind.map(placeOf))}`;
+}
+
+function inState(clients: readonly AwaitedClient[], wanted: ClientState): readonly AwaitedClient[] {
+  return clients.filter(({ state }) => state === wanted);
+}
+
+function placeOf(client: AwaitedClient): string {
+  return `${clientName(client)} ${client.disconnected ? `(disconnected from ${client.node})` : `on ${client.node}`}`;
+}
+
+function namesOf(clients: readonly AwaitedClient[]): string {
+  return clients.map(clientName).join("\n");
+}
+
+function scope(prefix: string): string {
+  return prefix === "" ? "any key" : prefix;
+}
+
+function failToList(error: ListFailure): Exit {
+  const hint = "listing clients needs a node of release 1.3.0 or later; see `keyhold status`";
+  return failWith("clients", error, error.code === "not_found" ? hint : undefined);
+}
