@@ -408,7 +408,7 @@ test("a report leaves out a key that the node would refuse", () => {
 
 test("the OpenFeature provider is listed as current, and a plain watch as unknown", async () => {
   const { app, prefix, put, settled } = site();
-  onTestFinished(() => OpenFeature.close());
+  onTestFinished(() => OpenFeature.clearProviders());
   await OpenFeature.setProviderAndWait(new KeyholdProvider(app, { prefix }));
   await put(`${prefix}flag`, true);
   expect(await settled()).toMatchObject({ name: "web-1", state: "current" });
