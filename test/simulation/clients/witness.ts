@@ -380,7 +380,11 @@ class LockWitness {
   #isSlow = false;
   #rounds: ProbeRound[] = [];
   /** The state at the previous check. What changed since then may have hit a renewal. */
-  #before = { mishaps: 0, alive: [] as readonly boolean[] };
+  #before = {
+    mishaps: 0,
+    alive: [] as readonly boolean[],
+    processes: [] as readonly (Process | null)[],
+  };
   #isEnded = false;
 
   constructor(world: World, process: SdkProcess, options: WitnessOptions) {
@@ -400,7 +404,11 @@ class LockWitness {
     const { network, nodes, scheduler } = this.#world.cluster;
     const { lost, overflowed, stale } = network.counts;
     const before = this.#before;
-    this.#before = { mishaps: lost + overflowed + stale, alive: nodes.map(({ up }) => up) };
+    this.#before = {
+      mishaps: lost + overflowed + stale,
+      alive: nodes.map(({ up }) => up),
+      processes: nodes.map(({ process }) => process),
+    };
     if (this.#hold === null) return;
     // Reading the hold may end it.
     scheduler.promised();
@@ -414,7 +422,11 @@ class LockWitness {
     );
     const round = { atMs: scheduler.nowMs, tookMs, mishaps: before.mishaps };
     this.#rounds.push(round);
-    for (const node of nodes) if (node.listener !== null) this.#probe(node, round);
+    for (const node of nodes) {
+      // A restart between two checks can reset a renewal, although the probes around it succeed.
+      const hasRestarted = (before.processes[node.index] ?? node.process) !== node.process;
+      if (node.listener !== null && !hasRestarted) this.#probe(node, round);
+    }
   }
 
   async #keep(): Promise<void> {
