@@ -2,6 +2,7 @@
 // TLS, streams, timers or stack traces.
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { seed } from "../kit/replay.ts";
 
 export default defineConfig({
   test: {
@@ -19,6 +20,7 @@ export default defineConfig({
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
+    sequence: { seed },
     experimental: { fsModuleCache: true },
     isolate: false,
     setupFiles: ["test/kit/seed.ts", "test/kit/fresh-modules.ts"],

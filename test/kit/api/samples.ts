@@ -6,6 +6,8 @@ import type { Method } from "./harness.ts";
 /** A valid request. The resource that it names need not exist. */
 export type Sample = { readonly method: Method; readonly path: string; readonly body?: object };
 
+/** A lease that expired during a later test would raise the revision that it checks. */
+export const ttlMs = 3_600_000;
 const grants = [{ kind: "config", verbs: ["read"], prefix: "samples/" }];
 const learner = { id: "n9", peerUrl: "http://127.0.0.1:9", apiUrl: "http://127.0.0.1:19" };
 
@@ -25,13 +27,13 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   deleteConfig: { method: "DELETE", path: "/v1/config/k" },
   deletePrefix: { method: "DELETE", path: "/v1/config?prefix=gone/" },
   listLeases: { method: "GET", path: "/v1/leases" },
-  grantLease: { method: "POST", path: "/v1/leases", body: { ttlMs: 1000 } },
+  grantLease: { method: "POST", path: "/v1/leases", body: { ttlMs } },
   getLease: { method: "GET", path: "/v1/leases/l1" },
   revokeLease: { method: "DELETE", path: "/v1/leases/l1" },
   keepAliveLease: { method: "POST", path: "/v1/leases/l1/keepalive" },
   listLocks: { method: "GET", path: "/v1/locks" },
   getLock: { method: "GET", path: "/v1/locks/n" },
-  acquireLock: { method: "POST", path: "/v1/locks/n/acquire", body: { ttlMs: 1000 } },
+  acquireLock: { method: "POST", path: "/v1/locks/n/acquire", body: { ttlMs } },
   releaseLock: { method: "POST", path: "/v1/locks/n/release", body: { leaseId: "l1", fence: 1 } },
   verifyLock: { method: "POST", path: "/v1/locks/n/verify", body: { fence: 1 } },
   cancelWait: { method: "DELETE", path: "/v1/locks/n/queue/1" },
@@ -44,7 +46,7 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
     path: "/v1/jobs/j",
     body: { schedule: { cron: "0 3 * * *", timeZone: "UTC", nextTick: 2 } },
   },
-  startJob: { method: "POST", path: "/v1/jobs/j/start", body: { tick: 1, ttlMs: 60_000 } },
+  startJob: { method: "POST", path: "/v1/jobs/j/start", body: { tick: 1, ttlMs } },
   finishJob: { method: "POST", path: "/v1/jobs/j/finish", body: { fence: 1, outcome: "failed" } },
   retryJob: { method: "POST", path: "/v1/jobs/j/retry", body: {} },
   pauseJob: { method: "POST", path: "/v1/jobs/j/pause", body: {} },
@@ -52,10 +54,10 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   triggerJob: { method: "POST", path: "/v1/jobs/j/trigger", body: {} },
   cancelJob: { method: "POST", path: "/v1/jobs/j/cancel", body: {} },
   deleteJob: { method: "DELETE", path: "/v1/jobs/j" },
-  acquireLocks: { method: "POST", path: "/v1/acquire", body: { names: ["n1", "n2"], ttlMs: 1000 } },
+  acquireLocks: { method: "POST", path: "/v1/acquire", body: { names: ["n1", "n2"], ttlMs } },
   keepAliveLeases: { method: "POST", path: "/v1/keepalive", body: { leaseIds: ["l1"] } },
   getElection: { method: "GET", path: "/v1/elections/e" },
-  campaign: { method: "POST", path: "/v1/elections/e/campaign?holdMs=0", body: { ttlMs: 60_000 } },
+  campaign: { method: "POST", path: "/v1/elections/e/campaign?holdMs=0", body: { ttlMs } },
   proclaim: {
     method: "POST",
     path: "/v1/elections/e/proclaim",
@@ -63,7 +65,7 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   },
   resign: { method: "POST", path: "/v1/elections/e/resign", body: { leaseId: "l1", fence: 1 } },
   listGroup: { method: "GET", path: "/v1/groups/g" },
-  joinGroup: { method: "POST", path: "/v1/groups/g/join", body: { member: "m", ttlMs: 60_000 } },
+  joinGroup: { method: "POST", path: "/v1/groups/g/join", body: { member: "m", ttlMs } },
   leaveGroup: {
     method: "POST",
     path: "/v1/groups/g/leave",

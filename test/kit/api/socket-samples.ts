@@ -5,6 +5,7 @@
 import { Manager } from "socket.io-client";
 import { document } from "../../../openapi/generated/document.ts";
 import type { TestApi } from "./harness.ts";
+import { ttlMs } from "./samples.ts";
 
 /** A message from the OpenAPI spec, with a valid payload. */
 export type SocketSample = {
@@ -33,7 +34,7 @@ const samples: Readonly<
   "watch:report": { payload: { watchId: "w", report: { revision: 1 } } },
   "watch:close": { payload: { watchId: "w" } },
   "lease:keepalive": { payload: { leaseIds: ["l1"] } },
-  "lock:acquire": { payload: { name: hold.name, ttlMs: 60_000 } },
+  "lock:acquire": { payload: { name: hold.name, ttlMs } },
   "lock:release": { payload: hold },
   "lock:proclaim": { payload: { ...hold, value: "v" } },
 };
