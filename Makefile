@@ -3,13 +3,13 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
 
-# For `run`, `demo` and `cluster`: make run DATA=/tmp/keyhold NODES=5 BASE_PORT=8000 TLS=1 AUTH=1
+# For `run` and `demo`: make run DATA=/tmp/keyhold NODES=5 BASE_PORT=8000 TLS=1 AUTH=1
 DATA ?= .keyhold
 NODES ?= 3
 BASE_PORT ?= 7000
 TLS ?=
 AUTH ?=
-# For `simulate` and `soak`: make simulate SEED=7; make soak MINUTES=60. Every soak uses new seeds.
+# make simulate SEED=7; make soak MINUTES=60. `soak` and `test-shuffled` use new seeds, from FROM.
 SEED ?= 1
 VIRTUAL_SECONDS ?= 60
 # --sdk or --service-only; by default the seed decides how clients reach the nodes.
@@ -34,14 +34,12 @@ tsc := node node_modules/typescript-native/bin/tsc
 vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vitest run --config test/vitest.config.ts
 # npm writes this file last, so it serves as the installation's stamp.
 installed := node_modules/.package-lock.json
-# The Node.js versions for tests. npm installs only the builds for this platform, if any.
-pinned := test/versions/node_modules/.package-lock.json
 # Stryker and the coverage provider, which no other target needs.
 tools := test/tools/node_modules/.package-lock.json
-node24 = $$(ls test/versions/node_modules/node-24-*/bin/node 2>/dev/null || echo node)
+quick := --project unit --project isolated
 
-.PHONY: test-searches coverage mutate document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-programs build-tools chaos audit release
-.PHONY: help run demo cluster test check types contract lint unused sbom signatures versions fix generate build bench simulate soak access fuzz clean packages packages-long node node-versions
+.PHONY: test-full test-shuffled coverage mutate document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-programs build-tools chaos audit release
+.PHONY: help run demo test check types contract lint unused sbom signatures fix generate build bench simulate soak access fuzz clean packages packages-long node
 
 help:
 	@awk -F ':.*## ' '/^## / { print gap substr($$0, 4); gap = "\n" } \
@@ -54,7 +52,7 @@ run: build ## Install, build and start a local three-node cluster
 
 test: document ## Run the checks and the quick tests (needs only Node.js)
 	@$(MAKE) -j2 lint contract build-programs types
-	@SKIP_SLOW_FILES=1 $(vitest) --project unit --project alone
+	@$(vitest) $(quick)
 
 demo: build ## Start a temporary cluster with sample data for the console
 	@exec node --import tsx test/demo/main.ts --nodes $(NODES) --base-port $(BASE_PORT)
@@ -66,58 +64,58 @@ build: document ## Compile the server, the console and the SDK
 fix: $(installed) ## Format the code and apply automatic lint fixes
 	@$(bin)/biome check --write .
 
-# An earlier way to start without rebuilding. `run` skips what is up to date.
-cluster:
-	@test -f dist/bin/keyhold.js || { echo "Keyhold is not built yet. Run: make build" >&2; exit 1; }
-	@test -d dist/references || $(MAKE) build
-	@exec node dist/bin/keyhold.js dev --nodes $(NODES) --data-dir "$(DATA)" --base-port $(BASE_PORT) $(if $(TLS),--tls) $(if $(AUTH),--auth)
-
 ## More tests:
 
-test-searches: build-programs ## Run the searches and sweeps at their full size (SEED=)
-	@files=$$(node --import tsx test/tools/searches.ts dist/unsized.json) && \
-	  SIZE=full SKIPPED_LINES=dist/unsized.json $(vitest) --project unit --project alone $$files
-	@SIZE=full $(vitest) --project no-addon
+# The stored bytes must not depend on whether msgpackr's optional addon is installed.
+test-full: build-programs ## Run the quick tests at their full size, and the slow ones
+	@SIZE=full $(vitest) $(quick) --project slow
+	@SIZE=full MSGPACKR_NATIVE_ACCELERATION_DISABLED=true $(vitest) $(quick) \
+	  test/src/codec/ test/src/storage/{message-pack,records,rows,snapshot,lmdb-storage}.
 
 test-integration: build ## Test real processes and other programs (make packages)
-	@$(vitest) --project integration --project fences
+	@$(vitest) --project integration
 
 test-deploy: build ## Test installs, the chart and earlier releases (SIZE=full)
 	@node --import tsx test/upgrade/build-releases.ts
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.
-test-long: ## Run the five parts below, for well over an hour
-	@$(MAKE) -j1 --keep-going test-versions test-load test-power test-mutants test-soak
+test-long: ## Run the six parts below, for well over an hour
+	@$(MAKE) -j1 --keep-going test-shuffled test-versions test-load test-power test-mutants test-soak
 
-test-versions: build $(pinned) ## Test on each supported version of Node.js (Linux)
-	@.ci/versions
+test-shuffled: build-programs ## Run the quick tests in a random order, with a new seed
+	@SHUFFLE=1 SEED=$(FROM) $(vitest) $(quick)
 
-test-load: build $(pinned) ## Run *.long.test.ts, and test-deploy at its full size
+test-versions: build-programs ## Run the quick and slow tests on each supported Node.js
+	@for major in 26 24 22 20; do \
+	  node=$$(.ci/node $$major) && echo "On Node.js $$("$$node" --version):" && \
+	  PATH=$${node%/*}:$$PATH $(vitest) $(quick) --project slow || exit; done
+
+test-load: build ## Run *.long.test.ts, and test-deploy at its full size
 	@SIZE=full node --import tsx test/upgrade/build-releases.ts
 	@SIZE=full $(vitest) --project deploy --project long
 
 test-power: build-tools ## Cut the power of ext4 and xfs (Linux, as root; CUTS=)
 	@.ci/power-cuts $(CUTS)
 
-test-mutants: document ## Check that the tests catch each named mutant (MUTANTS=)
+test-mutants: document ## Check that the simulator catches each mutant (MUTANTS=)
 	@node --import tsx test/simulation/mutants/main.ts $(if $(MUTANTS),--only $(MUTANTS))
 
 test-soak: ## Simulate fresh seeds for two minutes
 	@$(MAKE) soak MINUTES=2
 
+# The fences run on real servers, but in the tests' own process.
+covered = $$(git ls-files 'test/*.test.ts' | grep -vE '\.(integration|deploy|long)\.') \
+  test/openapi/{postgres,redis}/*.integration.test.ts
 coverage: build $(tools) ## Show the code that no test runs, in dist/coverage (TESTS=)
-	@$(vitest) --coverage --project unit --project alone --project fences $(TESTS)
+	@$(vitest) --coverage $(or $(TESTS),$(covered))
 	@node --import tsx test/tools/untaken.ts
 
 # Stryker needs Node.js 22 or later.
-mutate: build $(tools) $(pinned) ## List the mutants that tests miss (FILES=, SINCE=, SAMPLE=)
-	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(node24) --import tsx test/tools/mutate.ts $(FILES) \
+mutate: build $(tools) ## List the mutants that tests miss (FILES=, SINCE=, SAMPLE=)
+	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" "$$(.ci/node 24)" --import tsx test/tools/mutate.ts $(FILES) \
 	  --since="$(SINCE)" --sample="$(SAMPLE)" --seed="$(SEED)" --only="$(MUTANTS)" --tests="$(TESTS)" --workers="$(WORKERS)" \
 	  --budget="$(BUDGET)"
-
-# An earlier name.
-versions: test-versions
 
 ## Checks, tools and releases:
 
@@ -176,7 +174,7 @@ bench: build-tools ## Benchmark a local cluster (BENCH="load --help")
 	@node dist/test/bench/main.js $(BENCH)
 
 simulate: document ## Replay one simulator seed (SEED=, VIRTUAL_SECONDS=)
-	@$(node24) --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
+	@node --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
 
 soak: document ## Simulate fresh seeds, and save failures (MINUTES=, FROM=)
 	@node --import tsx test/simulation/main.ts --minutes $(MINUTES) --from $(FROM) --workers $$(nproc) \
@@ -192,7 +190,7 @@ fuzz: document ## Fuzz the peer protocol (FRAMES=, MINUTES=, SEED=)
 	@node --import tsx test/chaos/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
 
 clean: ## Remove builds and packages, but keep the data in .keyhold
-	rm -rf dist openapi/generated/document.ts node_modules openapi/dist test/{tools,versions}/node_modules
+	rm -rf dist openapi/generated/document.ts node_modules openapi/dist test/tools/node_modules
 
 packages: ## Install the programs for the integration tests (as root)
 	@.ci/packages
@@ -200,17 +198,10 @@ packages: ## Install the programs for the integration tests (as root)
 packages-long: ## Also install the programs for the long tests (as root)
 	@.ci/packages long
 
-node-versions: $(pinned)
-
 $(installed): package-lock.json | node
 	@echo "Installing dependencies (about 330 MB) ..."
 	@KEYHOLD_BUILT_BY_MAKE=1 npm ci --no-audit --no-fund --loglevel=error
 	@touch $@
-
-$(pinned): test/versions/package-lock.json | node
-	@echo "Installing the versions of Node.js that tests run on ..."
-	@npm ci --prefix test/versions --ignore-scripts --no-audit --no-fund --loglevel=error
-	@mkdir -p $(@D) && touch $@
 
 $(tools): test/tools/package-lock.json | node
 	@echo "Installing Stryker and the coverage provider ..."

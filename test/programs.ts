@@ -1,6 +1,8 @@
+import { execFileSync } from "node:child_process";
 import { accessSync, constants, existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
+import { projectRoot } from "./kit/test-node.ts";
 
 // The same places as in .ci/packages.
 const prefix =
@@ -50,6 +52,11 @@ export function program(name: string): string {
   const path = find(name);
   if (path === undefined) throw new Error(`${name} is not installed. Run: make packages`);
   return path;
+}
+
+/** The path of the Node.js with a major version, which is installed if need be. */
+export function nodeOfVersion(major: string): string {
+  return execFileSync(join(projectRoot(), ".ci/node"), [major], { encoding: "utf8" }).trim();
 }
 
 /** For `describe.skipIf`. Always false with CI=true, where a missing program must fail the test. */

@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       # The parts of `make test-long`. Each gets a machine, because several measure time.
       matrix:
-        target: [test-versions, test-load, test-power, test-mutants, test-soak]
+        target: [test-shuffled, test-load, test-power, test-mutants, test-soak]
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
@@ -29,7 +29,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The rolling upgrades build earlier releases from the history.
+          # The rolling upgrades build the last release from the history.
           fetch-depth: 0
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
@@ -39,6 +39,25 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: make ${{ (matrix.target == 'test-power' || matrix.target == 'test-load') && 'packages-long' || 'packages' }}
       - run: make ${{ matrix.target }}
+
+  # What `make test-versions` does on one machine.
+  versions:
+    name: Node.js ${{ matrix.node }}
+    strategy:
+      fail-fast: false
+      matrix:
+        node: ["20.19", "22", "24", "26"]
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+      # Without CI=true, the few tests that need other programs are skipped.
+      - run: env -u CI make test-full
 
   # Not in CI, where a new advisory would fail a change that has nothing to do with it.
   audit:

@@ -1,19 +1,12 @@
 /** Moves a benchmark to another Node.js, which its nodes and its load then inherit. */
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
-import { join } from "node:path";
 import { InvalidArgumentError } from "commander";
-import { projectRoot } from "../kit/test-node.ts";
-import { installPackages } from "./compare/tools.ts";
+import { nodeOfVersion } from "../programs.ts";
 
-/** Resolves a path, or a major version that `test/versions` pins, which is installed if need be. */
+/** Resolves a path, or a major version, which is installed if need be. */
 export function findNode(text: string): string {
-  const pinned = join(projectRoot(), "test/versions");
-  const isVersion = /^\d+$/.test(text);
-  if (isVersion && !existsSync(join(pinned, "node_modules"))) installPackages(pinned);
-  const path = isVersion
-    ? join(pinned, `node_modules/node-${text}-${process.arch}/bin/node`)
-    : text;
+  const path = /^\d+$/.test(text) ? nodeOfVersion(text) : text;
   if (!existsSync(path)) throw new InvalidArgumentError(`${path} does not exist.`);
   return realpathSync(path);
 }

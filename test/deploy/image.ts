@@ -1,23 +1,22 @@
 /**
  * Builds deploy/Dockerfile with buildah, whose chroot isolation needs root but no container engine.
- * The base image is made here, from Debian and a pinned Node.js, so nothing is pulled.
+ * The base image is made here, from Debian and Node.js 24, so nothing is pulled.
  */
 import { existsSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../kit/test-node.ts";
-import { debianSystem, lacks, program } from "../programs.ts";
+import { debianSystem, lacks, nodeOfVersion, program } from "../programs.ts";
 import { containerPrograms } from "./containers.ts";
 import { run } from "./install/project.ts";
 
 const base = "node:24-bookworm-slim";
-const node = join(projectRoot(), `test/versions/node_modules/node-24-${process.arch}/bin/node`);
 
 /** For `describe.skipIf`. Always false with CI=true. */
 export function lacksImageTools(): boolean {
   if (process.env["CI"] === "true") return false;
-  const isReady = process.getuid?.() === 0 && existsSync(debianSystem) && existsSync(node);
+  const isReady = process.getuid?.() === 0 && existsSync(debianSystem);
   if (isReady) return lacks("buildah", "minio", ...containerPrograms);
-  process.stderr.write("Skipping the image's tests. As root, run: make packages-long test-load\n");
+  process.stderr.write("Skipping the image's tests. As root, run: make packages-long\n");
   return true;
 }
 
@@ -37,11 +36,9 @@ export async function buildImage(directory: string) {
 
   const system = await call("from", "scratch");
   await call("copy", system, debianSystem, "/");
-  await call("copy", system, node, "/usr/local/bin/node");
-  const npm = join(realpathSync(program("npm")), "../..");
-  await call("copy", system, npm, "/usr/local/lib/node_modules/npm");
-  const setup = `useradd --uid 1000 --create-home node
-    ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm`;
+  // The whole installation, with npm and the libraries that this build of Node.js links to.
+  await call("copy", system, join(realpathSync(nodeOfVersion("24")), "../.."), "/usr/local");
+  const setup = "useradd --uid 1000 --create-home node";
   await call("config", "--env=PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", system);
   await call("run", "--isolation=chroot", system, "--", "sh", "-ec", setup);
   await call("commit", "--rm", system, base);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { transcript } from "./transcript.ts";
 
-test("a test is shuffled unless it is in a transcript", ({ task }) => {
-  expect(task.file.shuffle).toBe(true);
+test("tests are shuffled only with SHUFFLE=1", ({ task }) => {
+  expect(task.file.shuffle ?? false).toBe(Boolean(process.env.SHUFFLE));
 });
 
 describe("a transcript", transcript, () => {

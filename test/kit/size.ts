@@ -2,7 +2,7 @@ const size = process.env["SIZE"] || "small";
 if (size !== "small" && size !== "full") throw new Error(`SIZE must be small or full: ${size}`);
 
 /**
- * The size of a long search: `small` in `make test`, and `full` in `make test-searches`. For the
+ * The size of a long search: `small` in `make test`, and `full` in `make test-full`. For the
  * tests of `make test-deploy`, `make test-long` runs the full size.
  *
  * @example

@@ -1,6 +1,6 @@
 /**
- * Tests run in a shuffled order, so each sets up what it needs. A block whose tests are the steps of
- * one story declares that, and then runs in the order in which it is written, nested blocks too:
+ * `make test-shuffled` runs tests in a random order, so each sets up what it needs. A block whose
+ * tests are the steps of one story declares that, and then keeps its order, nested blocks too:
  *
  *   describe("a sequence of requests", transcript, () => { ... });
  *

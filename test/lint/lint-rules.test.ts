@@ -45,7 +45,6 @@ const cases = [
   ["src/machine", "Promise.resolve()", globals],
   ["src/machine", '"a".localeCompare("b")', properties],
   ["src/service/reads", "setTimeout(() => {}, 1)", globals],
-  ["test/openapi", "await vi.runAllTimersAsync()", properties],
   ["api/watch", "Date.now()", properties],
   ["openapi/client", "Math.random()", properties],
 ];

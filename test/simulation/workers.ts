@@ -3,9 +3,7 @@
  * its totals as JSON lines.
  */
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
 import { addTotals, type BatchTotals, emptyTotals } from "./batch.ts";
 import { noneReplaced, type Replaced, simulatorScript } from "./bundle.ts";
 
@@ -14,15 +12,6 @@ import { noneReplaced, type Replaced, simulatorScript } from "./bundle.ts";
  * time instead of 10 %.
  */
 const semiSpaceMib = 64;
-
-/**
- * The newest Node.js that the tests install, if present: it needs a quarter less CPU time.
- * `make simulate` uses the same one, because `fetch` and streams schedule work differently across
- * versions, which slightly changes runs with the SDK.
- */
-const newestNode = fileURLToPath(
-  new URL(`../versions/node_modules/node-24-${process.arch}/bin/node`, import.meta.url),
-);
 
 export type WorkerOptions = {
   readonly workers: number;
@@ -63,7 +52,7 @@ async function runWorker(
   const share = ["--from", String(from + worker), "--step", String(workers), "--report"];
   const script = await simulatorScript(replaced);
   const child: ChildProcess = spawn(
-    existsSync(newestNode) ? newestNode : process.execPath,
+    process.execPath,
     [`--max-semi-space-size=${semiSpaceMib}`, script, ...share, ...options.arguments],
     { stdio: ["ignore", "pipe", "pipe"] },
   );

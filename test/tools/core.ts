@@ -16,7 +16,7 @@ export type Module = {
   readonly slow?: readonly string[];
 };
 
-const restSuites = "test/api/rest/rest.test.ts";
+const restSuites = "test/api/rest/rest.isolated.test.ts";
 
 /** The code that docs/guarantees.md and SECURITY.md rely on. */
 export const coreModules: readonly Module[] = [
@@ -24,7 +24,7 @@ export const coreModules: readonly Module[] = [
     name: "src/raft",
     path: "src/raft",
     tests: ["test/src/raft/*.test.ts"],
-    slow: ["test/src/raft/{random-cluster,hostile-messages}.test.ts"],
+    slow: ["test/src/raft/{random-cluster,hostile-messages}.*test.ts"],
   },
   {
     name: "src/replica",
@@ -75,8 +75,8 @@ export const coreModules: readonly Module[] = [
     tests: [
       "test/src/machine/**/*.test.ts",
       restSuites,
-      "test/api/rest/config/{change-records,change-requests,incidents,parts,purge}.test.ts",
-      "test/api/operations/holder-writes.test.ts",
+      "test/api/rest/config/{change-records,change-requests,incidents,parts,purge}.*test.ts",
+      "test/api/operations/holder-writes.slow.test.ts",
     ],
     slow: ["test/src/machine/bounded-work/*"],
   },
@@ -97,17 +97,17 @@ export const coreModules: readonly Module[] = [
       "test/src/service/*.test.ts",
       restSuites,
       "test/api/{auth,calls,operations}/*.test.ts",
-      "test/simulation/write-order.test.ts",
+      "test/simulation/write-order.slow.test.ts",
       "test/api/rest/batches/*.test.ts",
-      "test/api/watch/watch{,-access,-confirm,-options}.test.ts",
+      "test/api/watch/watch{,-access,-confirm,-options}.*test.ts",
     ],
-    slow: ["test/src/service/{autopilot,costs,members,state-check,stop-permits}.test.ts"],
+    slow: ["test/src/service/{autopilot,costs,members,state-check,stop-permits}.*test.ts"],
   },
   {
     name: "src/service/config",
     path: "src/service/config",
     tests: [
-      "test/src/service/{change-records,clean-ups,prefix-delete}.test.ts",
+      "test/src/service/{change-records,clean-ups,prefix-delete}.*test.ts",
       restSuites,
       "test/api/rest/config/*.test.ts",
     ],
@@ -119,9 +119,9 @@ export const coreModules: readonly Module[] = [
     tests: [
       "test/api/{auth,calls,watch}/*.test.ts",
       restSuites,
-      "test/api/http/{cors,tls}.test.ts",
-      "test/src/service/{revoked-permissions,shared-snapshots}.test.ts",
-      "test/openapi/client/{broken-locks,token-rotation}.test.ts",
+      "test/api/http/{cors,tls}.*test.ts",
+      "test/src/service/{revoked-permissions,shared-snapshots}.*test.ts",
+      "test/openapi/client/{broken-locks,token-rotation}.*test.ts",
     ],
   },
   {
@@ -129,9 +129,9 @@ export const coreModules: readonly Module[] = [
     path: "src/security",
     tests: [
       "test/src/security/**/*.test.ts",
-      "test/src/storage/at-rest.test.ts",
-      "test/{src/transport,api/http}/tls.test.ts",
-      "test/api/{auth/sign-on,limits/connection-storm}.test.ts",
+      "test/src/storage/at-rest.isolated.test.ts",
+      "test/{src/transport,api/http}/tls.*test.ts",
+      "test/api/{auth/sign-on,limits/connection-storm}.*test.ts",
     ],
     slow: ["test/src/security/tls/reload.integration.test.ts"],
   },
@@ -147,8 +147,8 @@ export const coreModules: readonly Module[] = [
     core: ["live", "watches"],
     tests: [
       "test/openapi/client/{live,watch}*.test.ts",
-      "test/simulation/{watch-moves,programs/watch-starts}.test.ts",
-      "test/openapi/client/{cache-file,causes,connection,custom-json,layers,odd-values,openfeature,own-stops,rollouts,shared-connection,token-rotation}.test.ts",
+      "test/simulation/{watch-moves,programs/watch-starts}.*test.ts",
+      "test/openapi/client/{cache-file,causes,connection,custom-json,layers,odd-values,openfeature,own-stops,rollouts,shared-connection,token-rotation}.*test.ts",
     ],
   },
   {
@@ -156,9 +156,9 @@ export const coreModules: readonly Module[] = [
     path: "openapi/client",
     core: ["jobs"],
     tests: [
-      "test/openapi/client/{job*,once,own-stops,run-recorder,shared-connection}.test.ts",
-      "test/src/server/test-cluster.test.ts",
-      "test/simulation/programs/{deadlines,endings,one-shot-jobs,shutdown}.test.ts",
+      "test/openapi/client/{job*,once,own-stops,run-recorder,shared-connection}.*test.ts",
+      "test/src/server/test-cluster.slow.test.ts",
+      "test/simulation/programs/{deadlines,endings,one-shot-jobs,shutdown}.*test.ts",
     ],
   },
   {
@@ -172,7 +172,7 @@ export const coreModules: readonly Module[] = [
       "locks",
     ],
     tests: ["test/openapi/client/*.test.ts"],
-    slow: ["**/*.integration.test.ts", "test/openapi/client/{browser,examples}.test.ts"],
+    slow: ["**/*.integration.test.ts", "test/openapi/client/{browser,examples}.*test.ts"],
   },
   {
     name: "openapi/postgres",

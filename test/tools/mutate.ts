@@ -121,10 +121,10 @@ function parseTarget(target: string): { file: string; lines: Lines }[] {
 
 function testsAt(pattern: string): string[] {
   const files = globSync([pattern, join(pattern, "**/*.test.ts")]).filter((file) =>
-    /(?<!\.long)\.test\.ts$/.test(file),
+    /(?<!\.deploy|\.long)\.test\.ts$/.test(file),
   );
   if (files.length === 0)
-    throw new Error(`TESTS: ${pattern} matches no test file. Long tests do not count.`);
+    throw new Error(`TESTS: ${pattern} matches no test file. Deploy and long tests do not count.`);
   return files.map((file) => relative(root, file));
 }
 

@@ -1,6 +1,6 @@
 /**
  * `npm test` is `make test`. With arguments it runs Vitest: on the named files of any suite, or on
- * the unit tests if the arguments name no file and no project.
+ * the quick tests if the arguments name no file and no project.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -18,7 +18,7 @@ else {
   const { parseCLI } = await import("vitest/node");
   const { filter, options } = parseCLI(["vitest", "run", ...args]);
   const isNamed = filter.length > 0 || options.project !== undefined;
-  const projects = isNamed ? [] : ["--project=unit", "--project=alone"];
+  const projects = isNamed ? [] : ["--project=unit", "--project=isolated"];
   process.argv.splice(2, 0, "run", "--config=test/vitest.config.ts", ...projects);
   await import("../../node_modules/vitest/vitest.mjs");
 }

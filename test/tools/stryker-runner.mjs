@@ -3,7 +3,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { declareFactoryPlugin, PluginKind } from "@stryker-mutator/api/plugin";
 import { strykerPlugins as vitestPlugins } from "@stryker-mutator/vitest-runner";
-import { mocksModules } from "../kit/mocks-modules.ts";
 import { batchesOf } from "./selection.ts";
 import { WarmPool } from "./warm-pool.mjs";
 
@@ -71,11 +70,13 @@ class Runner {
   }
 
   async #runBatch({ file, tests }, options) {
-    const pool = this.#pools[mocksModules(file) ? "mocking" : "plain"];
+    const mocksModules = /\bvi\.(do)?mock\(/i.test(readFileSync(file, "utf8"));
+    const pool = this.#pools[mocksModules ? "mocking" : "plain"];
     const run = async (testFilter, activeMutant = options.activeMutant) => {
       const usualMs = testFilter.map((id) => this.#durationsMs.get(id) ?? 0);
       const { ctx } = this.#vitest;
       Object.assign(ctx.projects[0].config, {
+        isolate: mocksModules,
         pool: pool.name,
         poolRunner: pool,
         testTimeout: 10_000 + 5 * Math.max(...usualMs),

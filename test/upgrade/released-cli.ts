@@ -275,7 +275,7 @@ async function signIn(first: string): Promise<void> {
   }
 }
 
-/** `compatibility.integration.test.ts` restores the saved files with the current release. */
+/** `compatibility.deploy.test.ts` restores the saved files with the current release. */
 async function snapshots({ run, commit, supportsClusterVersion, directory }) {
   await run("snapshot save saved");
   // Until 0.2.0, a snapshot had only keys, which every release can read.

@@ -154,7 +154,7 @@ const harmless: Readonly<Record<string, string>> = {
   "watch:confirm": "silence",
   "watch:close": "ok",
   "watch:report": "invalid_request",
-  // The sample has no calls. socket-calls.test.ts covers their authorization.
+  // The sample has no calls. The tests in test/api/calls cover their authorization.
   calls: "silence",
   ping: "ok",
 };

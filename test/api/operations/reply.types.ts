@@ -1,4 +1,4 @@
-// test/openapi/client/examples.test.ts compiles this file, and nothing runs it.
+// test/openapi/client/examples.slow.test.ts compiles this file, and nothing runs it.
 import { json, type RouteResult, splicedJson } from "../../../api/operations/handler.ts";
 import type { Router } from "../../../api/rest/router.ts";
 

@@ -37,7 +37,7 @@ export function providePackage(name: string): void {
     installPackages(packagesDirectory);
 }
 
-export function installPackages(directory: string): void {
+function installPackages(directory: string): void {
   tell(`Installing the packages of ${directory}`);
   const quiet = ["--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
   execFileSync("npm", ["ci", "--prefix", directory, ...quiet], {

@@ -1,5 +1,5 @@
 // Validates the status, headers and body of every response against the OpenAPI spec, and records
-// it. rest.test.ts then checks that every documented response has occurred.
+// it. rest.isolated.test.ts then checks that every documented response has occurred.
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import addFormatsModule from "ajv-formats";
 import { document } from "../../../openapi/generated/document.ts";
@@ -40,14 +40,6 @@ const validators = new Map<Json, ValidateFunction>();
 
 /** Identifies a documented response by operation, status and problem code. */
 export type AnswerName = string;
-
-/**
- * Clears the record. Call it before relying on it, because other test files may have run in this
- * process.
- */
-export function forgetAnswers(): void {
-  seen.clear();
-}
 
 /** Every recorded response. */
 export function responsesSeen(): ReadonlySet<AnswerName> {

@@ -1,4 +1,4 @@
-// A program that uses the SDK's types. examples.test.ts compiles it, and nothing runs it.
+// A program that uses the SDK's types. examples.slow.test.ts compiles it, and nothing runs it.
 import { expectTypeOf } from "vitest";
 import { z } from "zod";
 import type * as sdk from "../../../openapi/client/index.ts";

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-const caughtBy = "test/simulation/exhaustive/explore.test.ts";
+const caughtBy = "test/simulation/exhaustive/explore.slow.test.ts";
 
 /** Bugs in Keyhold's additions to Raft, which the exhaustive search must find. */
 export const exhaustiveMutants: readonly Mutant[] = [

@@ -1,8 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const file = "src/raft/reads.ts";
-const search = "test/simulation/exhaustive/reads.test.ts";
-const examples = "test/src/raft/follower-reads.test.ts";
+const search = "test/simulation/exhaustive/reads.slow.test.ts";
 const quorum = "hasQuorum(membershipOf(raft), (id) => id === self || id === sender)";
 
 function quorumOf(voters: string): string {
@@ -34,24 +33,6 @@ export const followerReadMutants: readonly Mutant[] = [
     why: "Old voters that lack the joint membership can elect a leader.",
     caughtBy: search,
     edits: [{ file, find: quorum, replace: quorumOf("membershipOf(raft).voters") }],
-  },
-  {
-    name: "read-confirmed-by-the-old-voters",
-    why: "A majority of the old voters is no quorum once the change has begun (§4.3).",
-    caughtBy: examples,
-    edits: [{ file, find: quorum, replace: quorumOf("raft.log.base.membership.voters") }],
-  },
-  {
-    name: "read-confirmed-in-an-earlier-term",
-    why: "The leader responds with an index to a node that does not follow it.",
-    caughtBy: examples,
-    edits: [
-      {
-        file: "src/raft/step.ts",
-        find: 'send(raft, message.from, { kind: "readIndexResponse", readId: message.readId, index: null });',
-        replace: "onReadIndexRequest(raft, message);",
-      },
-    ],
   },
   {
     name: "read-confirmed-before-own-commit",

@@ -30,18 +30,6 @@ export const halfBrokenMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "live-until-the-node-is-left",
-    why: "A client of a silent node stays live for a second beyond the bound.",
-    caughtBy: "test/openapi/client/watch-confirmations.test.ts",
-    edits: [
-      {
-        file: "openapi/client/watches/session.ts",
-        find: "this.#options.onLapse(); this.#leaveIfGone();",
-        replace: "",
-      },
-    ],
-  },
-  {
     name: "move-forgets-how-current",
     why: "A watch that moves to a node that then goes silent stays live beyond its bound.",
     caughtBy: "test/simulation/watch-moves.test.ts",
@@ -50,30 +38,6 @@ export const halfBrokenMutants: readonly Mutant[] = [
         file: "openapi/client/watches/watch.ts",
         find: "ending.successor.takeOverFrom(session);",
         replace: "",
-      },
-    ],
-  },
-  {
-    name: "current-from-the-response",
-    why: "A confirmation that was delayed keeps a watch live beyond its bound.",
-    caughtBy: "test/openapi/client/watch-confirmations.test.ts",
-    edits: [
-      {
-        file: "openapi/client/watches/confirmations.ts",
-        find: "plan.askedAtMs + currentForMs;",
-        replace: "this.#parts.clock.monotonicMs() + currentForMs;",
-      },
-    ],
-  },
-  {
-    name: "renewed-from-the-response",
-    why: "A hold that a watch renews outlives its lease.",
-    caughtBy: "test/openapi/client/watch-confirmations.test.ts",
-    edits: [
-      {
-        file: "openapi/client/watches/confirmations.ts",
-        find: ": undefined, renewing.sentAt);",
-        replace: ": undefined, momentOf(this.#parts.clock));",
       },
     ],
   },

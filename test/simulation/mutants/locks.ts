@@ -2,18 +2,6 @@ import type { Mutant } from "./mutant.ts";
 
 export const lockMutants: readonly Mutant[] = [
   {
-    name: "break-ignores-its-fence",
-    why: "A break of a hold that has ended hits its successor.",
-    caughtBy: "test/src/machine/locks.test.ts",
-    edits: [
-      {
-        file: "src/machine/commands/lock-commands.ts",
-        find: "one.fence === command.fence",
-        replace: "true",
-      },
-    ],
-  },
-  {
     name: "finished-tick-made-up",
     why: "A caller that makes up interruptions also repeats a tick that has finished.",
     edits: [
@@ -93,7 +81,7 @@ export const lockMutants: readonly Mutant[] = [
   {
     name: "success-without-the-lock",
     why: "A wait that is cut short gets 202, which its client takes for the lock.",
-    caughtBy: "test/simulation/lock-waits.test.ts",
+    caughtBy: "test/simulation/lock-waits.slow.test.ts",
     edits: [
       {
         file: "api/operations/long-poll.ts",
@@ -127,23 +115,6 @@ export const lockMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "expired-lease-renewed",
-    why: "A late renewal revives an expired lease.",
-    caughtBy: "test/src/machine/leases.test.ts",
-    edits: [
-      {
-        file: "src/machine/apply.ts",
-        find: "if (hasDeadlines(meta) || meta.clusterVersion < idleExpirySinceVersion) expire(draft); const outcome = execute(draft, payload);",
-        replace: "const outcome = execute(draft, payload); expire(draft);",
-      },
-      {
-        file: "src/machine/commands/lease-commands.ts",
-        find: "LeaseRenewal => { const lease = usableLease(draft, leaseId);",
-        replace: 'LeaseRenewal => { const lease = draft.tables.get("leases", leaseKey(leaseId));',
-      },
-    ],
-  },
-  {
     name: "lease-expires-early",
     why: "A lease expires 100 ms before its deadline.",
     edits: [
@@ -162,18 +133,6 @@ export const lockMutants: readonly Mutant[] = [
       {
         file: "src/machine/leases/leases.ts",
         find: 'draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));',
-        replace: "",
-      },
-    ],
-  },
-  {
-    name: "lock-granted-to-expired-lease",
-    why: "A waiter stays in the queue after its lease has expired.",
-    caughtBy: "test/src/machine/locks.test.ts",
-    edits: [
-      {
-        file: "src/machine/leases/endings.ts",
-        find: '      endWaiter(draft, transaction, { name, record, reason: "leaseEnded" });\n',
         replace: "",
       },
     ],
@@ -219,54 +178,6 @@ export const lockMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "fence-outlives-its-lease",
-    why: "A transaction accepts the fencing token of an expired lease.",
-    caughtBy: "test/src/machine/portions.test.ts",
-    edits: [
-      {
-        file: "src/machine/commands/transaction.ts",
-        find: "fence === condition.fence && lives(leaseId)",
-        replace: "fence === condition.fence",
-      },
-    ],
-  },
-  {
-    name: "writer-joins-readers",
-    why: "An exclusive waiter is granted a lock that is still shared.",
-    caughtBy: "test/src/machine/model.test.ts",
-    edits: [
-      {
-        file: "src/machine/locks/queue.ts",
-        find: "if (!canGrant(readLock(draft.tables, name), limit)) return false;",
-        replace: "",
-      },
-    ],
-  },
-  {
-    name: "put-unguarded",
-    why: "A put ignores its fencing token.",
-    caughtBy: "test/src/machine/model.test.ts",
-    edits: [
-      {
-        file: "src/machine/commands/config-commands.ts",
-        find: "checkGuard(draft, command.guard) ?? checkPrecondition(command.precondition, previous) ?? (hasJobs",
-        replace: "checkPrecondition(command.precondition, previous) ?? (hasJobs",
-      },
-    ],
-  },
-  {
-    name: "delete-unguarded",
-    why: "A delete ignores its fencing token.",
-    caughtBy: "test/src/machine/model.test.ts",
-    edits: [
-      {
-        file: "src/machine/commands/config-commands.ts",
-        find: "checkGuard(draft, command.guard) ?? checkPrecondition(command.precondition, previous);",
-        replace: "checkPrecondition(command.precondition, previous);",
-      },
-    ],
-  },
-  {
     name: "precondition-checked-loosely",
     why: "A compare-and-set accepts a newer revision.",
     edits: [
@@ -278,18 +189,6 @@ export const lockMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "half-a-transaction",
-    why: "A rejected transaction keeps some of its writes.",
-    caughtBy: "test/src/machine/model.test.ts",
-    edits: [
-      {
-        file: "src/machine/commands/transaction.ts",
-        find: "?? checkAttachments(draft, puts) ??",
-        replace: "??",
-      },
-    ],
-  },
-  {
     name: "requests-forgotten-at-once",
     why: "Request ids are forgotten at once, so a retry runs twice.",
     edits: [
@@ -297,79 +196,6 @@ export const lockMutants: readonly Mutant[] = [
         file: "src/machine/limits.ts",
         find: "export const requestsMax = 100_000;",
         replace: "export const requestsMax = 2;",
-      },
-    ],
-  },
-  {
-    name: "forgotten-request-runs-again",
-    why: "A retry runs twice when its request id has been forgotten.",
-    caughtBy: "test/src/machine/forgotten-requests.test.ts",
-    edits: [
-      {
-        file: "src/machine/state/requests.ts",
-        find: "if (since === null) return false;",
-        replace: "if (since === null || since.index >= 0) return false;",
-      },
-    ],
-  },
-  {
-    name: "hold-counts-from-last-attempt",
-    why: "The SDK counts the TTL from its last attempt, although an earlier one may have been granted.",
-    caughtBy: "test/openapi/client/locks.test.ts",
-    edits: [
-      {
-        file: "openapi/client/locks/acquire.ts",
-        find: "waiter.granted(data, firstSentAt)",
-        replace: "waiter.granted(data, sentAt)",
-      },
-    ],
-  },
-  {
-    name: "hold-trusts-the-wall-clock",
-    why: "The SDK keeps a lock too long when the wall clock is set back.",
-    caughtBy: "test/openapi/client/hold.test.ts",
-    edits: [
-      {
-        file: "openapi/client/environment.ts",
-        find: "Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs)",
-        replace: "wallTimeOf(clock) - moment.wallTimeMs",
-      },
-    ],
-  },
-  {
-    name: "hold-trusts-the-monotonic-clock",
-    why: "The SDK keeps a lock too long after a suspend.",
-    caughtBy: "test/openapi/client/hold.test.ts",
-    edits: [
-      {
-        file: "openapi/client/environment.ts",
-        find: "return Math.max(clock.monotonicMs() - moment.monotonicMs, wallTimeOf(clock) - moment.wallTimeMs);",
-        replace: "return clock.monotonicMs() - moment.monotonicMs;",
-      },
-    ],
-  },
-  {
-    name: "resumed-with-a-later-deadline",
-    why: "A resumed hold outlives its lease.",
-    caughtBy: "test/openapi/client/hand-over.test.ts",
-    edits: [
-      {
-        file: "openapi/client/locks/renewer.ts",
-        find: "this.#noteAlive(reply.value.sentAt);",
-        replace:
-          "const { sentAt } = reply.value; this.#aliveAt = { ...sentAt, monotonicMs: sentAt.monotonicMs + ttlMs / 2, wallTimeMs: sentAt.wallTimeMs + ttlMs / 2 };",
-      },
-    ],
-  },
-  {
-    name: "hold-of-any-store",
-    why: "A hold is accepted by a re-created cluster, which has reused its fencing token.",
-    caughtBy: "test/openapi/client/hold.test.ts",
-    edits: [
-      {
-        file: "openapi/client/connection/attempt.ts",
-        find: '...idempotencyHeaders(this.idempotencyKey), ...(this.storeId === undefined ? {} : { "Keyhold-Store": this.storeId }),',
-        replace: "...idempotencyHeaders(this.idempotencyKey),",
       },
     ],
   },

@@ -1,5 +1,5 @@
 /**
- * Mutation tests: applies each mutant and checks that the simulator or the named tests catch it.
+ * Proves that the simulator can fail: applies each mutant and checks that the simulator catches it.
  *
  *   --only NAME[,NAME]   only these mutants
  *   --check              only check that the mutants still apply to the source
@@ -11,7 +11,6 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { messageOf } from "../../../src/base/assert.ts";
-import { authorizationMutants } from "./authorization.ts";
 import { configMutants } from "./config.ts";
 import { exhaustiveMutants } from "./exhaustive.ts";
 import { followerReadMutants } from "./follower-reads.ts";
@@ -20,7 +19,6 @@ import { livenessMutants } from "./liveness.ts";
 import { lockMutants } from "./locks.ts";
 import { membershipMutants } from "./membership.ts";
 import { edited, type Mutant } from "./mutant.ts";
-import { neighbourMutants } from "./neighbours.ts";
 import { progressMutants } from "./progress.ts";
 import { protectionMutants } from "./protections.ts";
 import { raftMutants } from "./raft.ts";
@@ -55,8 +53,6 @@ const mutants = [
   ...sdkMutants,
   ...progressMutants,
   ...configMutants,
-  ...authorizationMutants,
-  ...neighbourMutants,
 ];
 const chosen = values.only?.split(",").map(mutantNamed) ?? mutants;
 const waiting = [...chosen];

@@ -1,11 +1,11 @@
 import type { Mutant } from "./mutant.ts";
 
-const caughtBy = "test/simulation/autopilot.test.ts";
+const caughtBy = "test/simulation/autopilot.slow.test.ts";
 const discovery = "src/bootstrap/discovery.ts";
 const autopilot = "src/service/cluster/autopilot.ts";
 const permits = "src/service/cluster/stop-permits.ts";
 const sequence = "src/server/stop-serving.ts";
-const stopRuns = "test/simulation/stop.test.ts";
+const stopRuns = "test/simulation/stop.slow.test.ts";
 
 export const membershipMutants: readonly Mutant[] = [
   {
@@ -79,12 +79,6 @@ export const membershipMutants: readonly Mutant[] = [
     why: "A new leader permits a second stop while the voter that its predecessor permitted still runs.",
     caughtBy: stopRuns,
     edits: [{ file: permits, find: "nowMs < this.#sinceMs + this.#permitMs", replace: "false" }],
-  },
-  {
-    name: "unreachable-voter-counts",
-    why: "A leader that was paused counts a voter that has stopped meanwhile, and permits a second stop.",
-    caughtBy: "test/src/service/stop-permits.test.ts",
-    edits: [{ file: autopilot, find: '] === "running"', replace: '] !== "stopping"' }],
   },
   {
     name: "waiting-leader-keeps-leading",

@@ -9,12 +9,12 @@ import { hasSameTokens, matchesOf, syntaxErrorIn } from "./syntax.ts";
  */
 export type Edit = { readonly file: string; readonly find: string; readonly replace: string };
 
-/** A deliberate safety bug that the tests must catch. */
+/** A deliberate safety bug that the simulator must catch. */
 export type Mutant = {
   readonly name: string;
   /** What goes wrong with the bug in place. */
   readonly why: string;
-  /** The test file or directory that must fail. Default: the simulator must report a finding. */
+  /** The scenarios in test/simulation that must fail. Default: a seeded run must have a finding. */
   readonly caughtBy?: string;
   /** The simulator runs with `--sdk`, so that most seeds have SDK programs. */
   readonly needsSdk?: true;

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-const caughtBy = "test/simulation/protections.test.ts";
+const caughtBy = "test/simulation/protections.slow.test.ts";
 const checks = "src/bootstrap/protections.ts";
 const instances = "src/service/cluster/instances.ts";
 

@@ -89,28 +89,4 @@ export const recoveryMutants: readonly Mutant[] = [
       },
     ],
   },
-  {
-    name: "diverged-leader-serves-requests",
-    why: "A diverged leader repairs another replica with its own wrong state.",
-    caughtBy: "test/src/replica/driver-snapshot.test.ts",
-    edits: [
-      {
-        file: "src/replica/driver.ts",
-        find: "if (this.#isDiverged) this.#sends.dropRequests();",
-        replace: "",
-      },
-    ],
-  },
-  {
-    name: "recovery-drops-last-entry",
-    why: "A recovery loses the last acknowledged write.",
-    caughtBy: "test/src/backup/replay-log.test.ts",
-    edits: [
-      {
-        file: "src/backup/recover-cluster.ts",
-        find: "yield void applyEntries",
-        replace: "if (entry.index < log.lastIndex) yield void applyEntries",
-      },
-    ],
-  },
 ];

@@ -54,7 +54,6 @@ export class ScratchCopy {
       join(root, "node_modules/vitest/vitest.mjs"),
       "run",
       "--config=test/vitest.config.ts",
-      "--project=unit",
     ];
     const flags = ["--bail=1", "--maxWorkers=1", "--reporter=json", `--outputFile=${report}`];
     const env = { ...process.env, SIZE: "full" };

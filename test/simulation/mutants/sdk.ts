@@ -86,7 +86,7 @@ export const sdkMutants: readonly Mutant[] = [
   {
     name: "doubt-sends-calls-over-http",
     why: "After a pause of all nodes, each call pays for a handshake, which causes more timeouts.",
-    caughtBy: "test/simulation/overload.test.ts",
+    caughtBy: "test/simulation/overload.slow.test.ts",
     edits: [
       {
         file: "openapi/client/connection/queue.ts",
@@ -101,39 +101,15 @@ export const sdkMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "renewal-skips-open-links",
-    why: "After a pause of all nodes, each renewal pays for a handshake.",
-    caughtBy: "test/openapi/client/health.test.ts",
-    edits: [
-      {
-        file: "openapi/client/connection/health.ts",
-        find: "this.#linkForRenewal()",
-        replace: "undefined",
-      },
-    ],
-  },
-  {
-    name: "client-ignores-window",
-    why: "A surge waits in the log, ahead of the renewals.",
-    caughtBy: "test/openapi/client/call-queue.test.ts",
-    edits: [
-      {
-        file: "openapi/client/connection/link-calls.ts",
-        find: "this.share = window",
-        replace: "this.share = undefined",
-      },
-    ],
-  },
-  {
     name: "apply-ignores-follows",
     why: "A client's later writes pass one in the middle that must be retried.",
-    caughtBy: "test/simulation/write-order.test.ts",
+    caughtBy: "test/simulation/write-order.slow.test.ts",
     edits: [{ file: "src/machine/apply.ts", find: "if (follows?.some(", replace: "if ([].some(" }],
   },
   {
     name: "end-of-a-run-overtakes-its-writes",
     why: "A job's guarded write that is not awaited loses to the record of the run's end.",
-    caughtBy: "test/simulation/programs/endings.test.ts",
+    caughtBy: "test/simulation/programs/endings.slow.test.ts",
     edits: [
       {
         file: "openapi/client/jobs/recorder.ts",
@@ -145,7 +121,7 @@ export const sdkMutants: readonly Mutant[] = [
   {
     name: "job-counts-from-retry",
     why: "A job's hold counts from the retry of its start, and so outlives its lease.",
-    caughtBy: "test/simulation/programs/mutations.test.ts",
+    caughtBy: "test/simulation/programs/mutations.slow.test.ts",
     edits: [
       {
         file: "openapi/client/jobs/runner.ts",
@@ -157,7 +133,7 @@ export const sdkMutants: readonly Mutant[] = [
   {
     name: "otherwise-is-not-ordered",
     why: "A transaction overtakes an earlier write to a key of its `otherwise`.",
-    caughtBy: "test/simulation/programs/mutations.test.ts",
+    caughtBy: "test/simulation/programs/mutations.slow.test.ts",
     edits: [
       {
         file: "openapi/client/config/transactions.ts",

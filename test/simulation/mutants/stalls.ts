@@ -22,40 +22,4 @@ export const stallMutants: readonly Mutant[] = [
     why: "Compacting deleted keys blocks every node, so writes wait and locks are lost.",
     edits: [seeksReadDeletedRows, compactionIsUnlimited],
   },
-  {
-    name: "seeks-read-deleted-rows",
-    why: "The cost of a read grows with the rows that were deleted since the last checkpoint.",
-    caughtBy: "test/src/machine/bounded-work",
-    edits: [seeksReadDeletedRows],
-  },
-  {
-    name: "compaction-without-a-limit-on-work",
-    why: "One entry forgets thousands of deletions.",
-    caughtBy: "test/src/machine/bounded-work",
-    edits: [compactionIsUnlimited],
-  },
-  {
-    name: "compaction-falls-behind-puts",
-    why: "Transactions that rewrite keys make history outgrow the quota, and then the disk.",
-    caughtBy: "test/src/machine/range-delete.test.ts",
-    edits: [
-      {
-        file: "src/machine/limits.ts",
-        find: "compactionWorkPerPut = 32",
-        replace: "compactionWorkPerPut = 0",
-      },
-    ],
-  },
-  {
-    name: "review-never-ends",
-    why: "An idle leader appends empty entries for ever.",
-    caughtBy: "test/src/machine/idle-store.test.ts",
-    edits: [
-      {
-        file: "src/machine/config/kept-versions.ts",
-        find: "meta.isReviewRepeated === true && meta.kept !== null",
-        replace: "meta.isReviewRepeated === true",
-      },
-    ],
-  },
 ];

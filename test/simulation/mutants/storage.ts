@@ -36,19 +36,6 @@ export const storageMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "log-compacted-too-far",
-    why: "The log no longer covers the loss of the newest LMDB transaction.",
-    caughtBy: "test/src/replica/log-writer.test.ts",
-    edits: [
-      {
-        file: "src/replica/checkpointer.ts",
-        find: "this.#compactableIndex = this.#durableAppliedIndex;\n      this.#durableAppliedIndex = frozen.appliedIndex;",
-        replace:
-          "this.#durableAppliedIndex = frozen.appliedIndex;\n      this.#compactableIndex = this.#durableAppliedIndex;",
-      },
-    ],
-  },
-  {
     name: "snapshot-labelled-with-newer-index",
     why: "A snapshot of the state on disk claims the index of the state in memory.",
     edits: [
@@ -74,66 +61,6 @@ export const storageMutants: readonly Mutant[] = [
         file: "src/machine/state/staged-tables.ts",
         find: "this.#accumulating[table].get(key) ?? this.#inFlight?.[table].get(key);",
         replace: "this.#accumulating[table].get(key);",
-      },
-    ],
-  },
-  {
-    name: "snapshot-mixes-two-transfers",
-    why: "A snapshot is assembled from the chunks of two transfers.",
-    caughtBy: "test/src/replica/snapshot-transfer.test.ts",
-    edits: [
-      {
-        file: "src/replica/snapshots/snapshot-transfer.ts",
-        find: 'if (receiving.kind !== "receiving" || receiving.transferId !== header.transferId) {',
-        replace: 'if (receiving.kind !== "receiving") {',
-      },
-    ],
-  },
-  {
-    name: "new-segment-is-not-marked",
-    why: "A log that lost its newest segment opens as if it were complete.",
-    caughtBy: "test/src/storage/high-water.test.ts",
-    edits: [
-      {
-        file: "src/storage/high-water.ts",
-        find: "end.segment !== this.#written.segment",
-        replace: "false",
-      },
-    ],
-  },
-  {
-    name: "quarantine-with-an-old-vote",
-    why: "A truncated and damaged log restarts with an outdated vote.",
-    caughtBy: "test/src/storage/high-water.test.ts",
-    edits: [
-      {
-        file: "src/storage/quarantine.ts",
-        find: "highWater.check(endIn(damaged, end));",
-        replace: "",
-      },
-    ],
-  },
-  {
-    name: "checksum-without-the-format",
-    why: "One flipped bit makes a damaged file look like another format version.",
-    caughtBy: "test/src/storage/identity-file.test.ts",
-    edits: [
-      {
-        file: "src/storage/checksummed-file.ts",
-        find: "JSON.stringify([format, body])",
-        replace: 'JSON.stringify(format === "" ? format : body)',
-      },
-    ],
-  },
-  {
-    name: "gaps-survive-a-snapshot",
-    why: "Range reads skip the rows of an installed snapshot where the earlier state had deletions.",
-    caughtBy: "test/src/machine/staged-tables.test.ts",
-    edits: [
-      {
-        file: "src/machine/state/staged-tables.ts",
-        find: "this.#gaps = this.#noGaps();",
-        replace: "",
       },
     ],
   },

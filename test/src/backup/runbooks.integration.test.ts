@@ -249,7 +249,10 @@ class Site {
 }
 
 test("every runbook block of the manual is run below, or by the tests of the data file", () => {
-  const source = [import.meta.filename, join(import.meta.dirname, "../storage/data-file.test.ts")]
+  const source = [
+    import.meta.filename,
+    join(import.meta.dirname, "../storage/data-file.isolated.test.ts"),
+  ]
     .map((file) => readFileSync(file, "utf8"))
     .join("\n");
   expect(runbooks.size).toBeGreaterThan(0);

@@ -1,4 +1,4 @@
-// test/openapi/client/examples.test.ts compiles this file, and nothing runs it.
+// test/openapi/client/examples.slow.test.ts compiles this file, and nothing runs it.
 import { expectTypeOf } from "vitest";
 import type { LogIndex, Term } from "../../../src/raft/types.ts";
 

@@ -1,4 +1,4 @@
-// test/openapi/client/examples.test.ts compiles this file, and nothing runs it.
+// test/openapi/client/examples.slow.test.ts compiles this file, and nothing runs it.
 import { expectTypeOf } from "vitest";
 import type { configCommands } from "../../../src/machine/commands/config-commands.ts";
 import type { CommandDefinition } from "../../../src/machine/commands/definition.ts";

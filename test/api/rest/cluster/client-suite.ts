@@ -1,4 +1,4 @@
-// The errors of `GET /v1/clients`. client-list.test.ts has its results.
+// The errors of `GET /v1/clients`. client-list.slow.test.ts has its results.
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { send, type TestApi } from "../../../kit/api/harness.ts";

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { callsOf, outcomeOf } from "../../../kit/api/calls.ts";
 import { sendRaw, startApi, type TestApi } from "../../../kit/api/harness.ts";
+import { ttlMs } from "../../../kit/api/samples.ts";
 import { until } from "../../../kit/until.ts";
 
 export function describePast(api: () => TestApi): void {
@@ -121,7 +122,7 @@ export function describePast(api: () => TestApi): void {
   test("a rollback of a prefix is atomic", async () => {
     for (const key of ["changed", "deleted"]) await put(`undo/${key}`, 1);
     const asked = { prefix: "undo/", toRevision: await written("undo/same", 1) };
-    const { leaseId } = (await post("leases", { ttlMs: 60_000 })).body;
+    const { leaseId } = (await post("leases", { ttlMs })).body;
     for (const key of ["changed", "new", `alive?lease=${leaseId}`]) await put(`undo/${key}`, 2);
     await put("undo/same", 1);
     await remove("config/undo/deleted");

@@ -2,6 +2,7 @@ import { get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
 import { toRevision } from "../../../../src/service/service.ts";
 import { send, startApi, type TestApi } from "../../../kit/api/harness.ts";
+import { ttlMs } from "../../../kit/api/samples.ts";
 
 const put = async (api: TestApi, key: string, value: unknown) =>
   Number((await send(api, "PUT", `/v1/config/${key}`, { body: { value } })).body["modRevision"]);
@@ -88,7 +89,7 @@ export function describeChanges(api: () => TestApi): void {
     const granted = '"kind":"lockGranted","name":"live"';
     const { response, heard } = await listen(api(), "kind=lock&prefix=live&waitMs=60000");
     const { body } = await send(api(), "POST", "/v1/locks/live/acquire", {
-      body: { ttlMs: 60_000 },
+      body: { ttlMs },
     });
     await expect.poll(heard).toContain(granted);
     response.destroy();

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { forgetAnswers, recordRefusal, responsesSeen } from "../../kit/api/contract-recorder.ts";
+import { recordRefusal, responsesSeen } from "../../kit/api/contract-recorder.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { transcript } from "../../kit/transcript.ts";
 
@@ -11,7 +11,6 @@ let api: TestApi;
 /** Only for the timeout cases: with these limits, a complete request could also time out. */
 let hasty: TestApi;
 beforeAll(async () => {
-  forgetAnswers();
   [api, hasty] = await Promise.all([
     startApi(),
     startApi({ limits: { headersTimeoutMs: 300, bodyTimeoutMs: 600 } }),

@@ -8,13 +8,9 @@ import {
   serviceErrors,
 } from "../../../api/contract/problem.ts";
 import { problems } from "../../../openapi/generated/problems.ts";
-import { callsOf } from "../../kit/api/calls.ts";
-import {
-  forgetAnswers,
-  responsesDocumented,
-  responsesSeen,
-} from "../../kit/api/contract-recorder.ts";
+import { responsesDocumented, responsesSeen } from "../../kit/api/contract-recorder.ts";
 import { startApi, type TestApi } from "../../kit/api/harness.ts";
+import { isShuffled } from "../../kit/replay.ts";
 import { isFullSize, sized } from "../../kit/size.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { describeAccess } from "../auth/access-suite.ts";
@@ -71,33 +67,18 @@ const transferCodes = [
   "transfer_timed_out",
 ] as const satisfies readonly ProblemCode[];
 
-let api: TestApi | undefined;
-const running = (): TestApi => {
-  if (api === undefined) throw new Error("not started");
-  return api;
-};
-
-beforeAll(async () => {
-  forgetAnswers();
-  api = await startApi();
-});
-afterEach(() => {
-  expect(running().service.pendingFaults).toBe(0);
-});
-afterAll(async () => {
-  await api?.stop();
-});
-
-/** A lease that expired during a later suite would take a revision that no test there expects. */
+/** On a shared node, a lease that expired during a later suite would raise the revision there. */
 function suite(name: string, describeTests: (api: () => TestApi) => void): void {
   describe(name, () => {
-    describeTests(running);
-    afterAll(async () => {
-      const { get, remove } = callsOf(running);
-      const { items, cursor } = (await get("leases?limit=1000")).body;
-      expect(cursor).toBe(null);
-      for (const { leaseId } of items) await remove(`leases/${leaseId}`);
+    let api: TestApi;
+    beforeAll(async () => {
+      api = await startApi();
     });
+    afterEach(() => {
+      expect(api.service.pendingFaults).toBe(0);
+    });
+    afterAll(() => api.stop());
+    describeTests(() => api);
   });
 }
 
@@ -134,7 +115,7 @@ function describeSuites(): void {
 
 function describeContract(): void {
   test.runIf(isFullSize)("every documented response occurred at least once", () => {
-    // Errors that are sent before routing are covered by connection-errors.test.ts.
+    // Errors that are sent before routing are covered by connection-errors.isolated.test.ts.
     const missing = [...responsesDocumented()].filter(
       (name) => !responsesSeen().has(name) && !name.startsWith("refused "),
     );
@@ -160,6 +141,6 @@ function describeContract(): void {
 }
 
 describe("REST", transcript, () => {
-  describe("routes", { shuffle: true }, describeSuites);
+  describe("routes", { shuffle: isShuffled }, describeSuites);
   describe("the contract", describeContract);
 });

@@ -60,6 +60,8 @@ test("the log has at most ten errors", () => {
 });
 
 test("a run that failed in a shutdown has a stack, and a failed request to the cluster has none", () => {
-  expect(textOf(new Error("boom"), "job_interrupted")).toContain("job-failure-text.test.ts");
+  expect(textOf(new Error("boom"), "job_interrupted")).toContain(
+    "job-failure-text.isolated.test.ts",
+  );
   expect(textOf(new Error("boom"), "unreachable")).toBe("j failed: boom");
 });

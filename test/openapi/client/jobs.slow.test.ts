@@ -176,7 +176,7 @@ describe("a schedule", { timeout: 60_000 }, () => {
       [
         `tick 2021-03-01T12:00:00Z of job ${name} failed: no disk`,
         "  Error: no disk",
-        expect.stringContaining("jobs.test.ts"),
+        expect.stringContaining("jobs.slow.test.ts"),
       ],
     ]);
   });

@@ -2,11 +2,9 @@
 // return the first response.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { OperationId } from "../../../api/contract/contract.ts";
-import { jobsSinceVersion } from "../../../src/machine/versions.ts";
 import { type Answer, send, startApi, type TestApi } from "../../kit/api/harness.ts";
-import { operationsWith, type Sample, samples } from "../../kit/api/samples.ts";
+import { operationsWith, type Sample, samples, ttlMs } from "../../kit/api/samples.ts";
 import { transcript } from "../../kit/transcript.ts";
-import { until } from "../../kit/until.ts";
 
 let api: TestApi;
 
@@ -14,7 +12,6 @@ let api: TestApi;
 function useNewNode() {
   beforeAll(async () => {
     api = await startApi();
-    await until(() => api.service.status().clusterVersion >= jobsSinceVersion);
   });
   afterAll(() => api.stop());
 }
@@ -40,7 +37,7 @@ async function twice(request: Request): Promise<Answer> {
   const first = await ask(named);
   expect(first.status, first.text).toBeLessThan(300);
   const second = await ask(named);
-  // A grant reports its current remaining time (see remaining-time.test.ts).
+  // A grant reports its current remaining time (see remaining-time.isolated.test.ts).
   const remembered = ({ status, text }: typeof first) => [
     status,
     text.replace(/"remainingMs":\d+/, ""),
@@ -54,7 +51,7 @@ const held = (name: string, body: object = {}) =>
   ask({
     method: "POST",
     path: `/v1/locks/${name}/acquire?holdMs=0`,
-    body: { ttlMs: 60_000, ...body },
+    body: { ttlMs, ...body },
   });
 
 async function holdOf(name: string): Promise<object> {
@@ -91,19 +88,19 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   addConfig: () => twice(samples.addConfig),
   runTransaction: () =>
     twice({ ...samples.runTransaction, body: { writes: [{ key: "t", value: 1 }] } }),
-  grantLease: () => twice({ ...samples.grantLease, body: { ttlMs: 60_000 } }),
+  grantLease: () => twice(samples.grantLease),
   revokeLease: async () => {
-    const { body } = await ask({ ...samples.grantLease, body: { ttlMs: 60_000 } });
+    const { body } = await ask(samples.grantLease);
     await twice({ method: "DELETE", path: `/v1/leases/${body["leaseId"]}` });
   },
-  acquireLock: () => twice({ ...samples.acquireLock, body: { ttlMs: 60_000 } }),
+  acquireLock: () => twice(samples.acquireLock),
   releaseLock: async () => {
     const { leaseId, fence } = (await held("released")).body;
     await twice({ method: "POST", path: "/v1/locks/released/release", body: { leaseId, fence } });
   },
   cancelWait: async () => {
     await held("waited");
-    const { ticket } = (await held("waited", { waitMs: 60_000 })).body;
+    const { ticket } = (await held("waited", { waitMs: ttlMs })).body;
     await twice({ method: "DELETE", path: `/v1/locks/waited/queue/${ticket}` });
   },
   askForRelease: async () => {
@@ -122,8 +119,7 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   triggerJob: () => twice(samples.triggerJob),
   cancelJob: () => twice(samples.cancelJob),
   deleteJob: () => twice(samples.deleteJob),
-  acquireLocks: () =>
-    twice({ ...samples.acquireLocks, body: { names: ["n1", "n2"], ttlMs: 60_000 } }),
+  acquireLocks: () => twice(samples.acquireLocks),
   campaign: () => twice(samples.campaign),
   proclaim: async () =>
     twice({ ...samples.proclaim, body: { ...(await holdOf("e")), value: "v" } }),
