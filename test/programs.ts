@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { accessSync, constants, existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { projectRoot } from "./kit/test-node.ts";
+import { projectRoot } from "./kit/project-root.ts";
 
 // The same places as in .ci/packages.
 const prefix =

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { at } from "../../src/base/assert.ts";
-import { projectRoot } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
 import { builtRelease, releases } from "../upgrade/releases.ts";
 import type { Plan } from "./campaign-process.ts";
 import { checkHistory, formatReport } from "./checks/report.ts";

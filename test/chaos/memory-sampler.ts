@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { projectRoot } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
 
 export type MemorySampler = {
   readonly nodeArguments: readonly string[];

@@ -10,7 +10,8 @@ import { expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { keyholdMain, projectRoot, type TestNode } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
+import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
 import { call, RotatingCaller } from "./rest.ts";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
 
 const directory = process.env["RELEASE_ARTIFACTS_DIR"];
 const { version } = JSON.parse(readFileSync(join(projectRoot(), "package.json"), "utf8"));

@@ -9,7 +9,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } f
 import { join } from "node:path";
 import { parse } from "yaml";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { projectRoot } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
 import { until } from "../kit/until.ts";
 import { Containers, type Sandbox } from "./containers.ts";
 import type { Image } from "./image.ts";

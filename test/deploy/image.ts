@@ -4,7 +4,7 @@
  */
 import { existsSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
 import { debianSystem, lacks, nodeOfVersion, program } from "../programs.ts";
 import { containerPrograms } from "./containers.ts";
 import { run } from "./install/project.ts";

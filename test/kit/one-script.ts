@@ -5,7 +5,7 @@
 import { rmSync } from "node:fs";
 import { basename } from "node:path";
 import { buildSync } from "esbuild";
-import { projectRoot } from "./test-node.ts";
+import { projectRoot } from "./project-root.ts";
 
 const scripts = new Map<string, string>();
 

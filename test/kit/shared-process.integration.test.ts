@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { projectRoot } from "./project-root.ts";
 import { temporaryDirectory } from "./temporary-directory.ts";
-import { projectRoot } from "./test-node.ts";
 
 /** The body of a test, and why its file must fail. Each would pass without the check. */
 const cases = [

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { withSemiSpaceLimit } from "../../src/cli/dev/node-options.ts";
 import { cpuSecondsOf } from "./cpu-time.ts";
+import { projectRoot } from "./project-root.ts";
 import { get } from "./tls-files.ts";
 import { until } from "./until.ts";
 
@@ -20,12 +20,6 @@ const stopMsMax = 15_000;
 
 /** The built CLI. The path works from both source and compiled tests. */
 export const keyholdMain = join(projectRoot(), "dist/bin/keyhold.js");
-
-export function projectRoot(): string {
-  let directory = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(directory, "package.json"))) directory = dirname(directory);
-  return directory;
-}
 
 /** A node process that tests can kill, pause and restart on the same data. Call `start` first. */
 export class TestNode {

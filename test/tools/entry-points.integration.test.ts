@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { run } from "../deploy/install/project.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { projectRoot } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
 
 /** A checkout without an installation, whose build makes a CLI that prints its arguments. */
 function freshCheckout() {

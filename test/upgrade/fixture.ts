@@ -1,8 +1,7 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
-import { pack, unpack } from "msgpackr";
-import { projectRoot, TestNode } from "../kit/test-node.ts";
+import { TestNode } from "../kit/test-node.ts";
+import { readRecording } from "./recordings.ts";
 
 /** A file, or a directory when it has no bytes. */
 type Item = { readonly path: string; readonly mode: number; readonly bytes: Uint8Array | null };
@@ -30,18 +29,9 @@ export type Fixture = {
   readonly roles?: { readonly leader: string; readonly follower: string; readonly lagging: string };
 };
 
-function fileOf(name: string): string {
-  return join(projectRoot(), "test/upgrade/fixtures", `${name}.br`);
-}
-
-export function saveFixture(name: string, fixture: Fixture): void {
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
-  writeFileSync(fileOf(name), brotliCompressSync(pack(fixture), { params }));
-}
-
 /** Unpacks the data directories into `root`, one for each node id, with their original modes. */
 export function unpackFixture(name: string, root: string): Fixture {
-  const fixture: Fixture = unpack(brotliDecompressSync(readFileSync(fileOf(name))));
+  const fixture: Fixture = readRecording(name);
   writeItems(root, fixture.items);
   return fixture;
 }

@@ -1,186 +1,24 @@
-// Regenerates the fixtures of one release by running that release:
+// Records the data of the last release, by running it:
 //
-//     npx tsx test/upgrade/make-fixtures.ts af68e87 [single | killed | dev]
-//
-// It builds the release from the Git history, unless RELEASES_DIR holds a built checkout of that
-// name.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+//     npx tsx test/upgrade/make-fixtures.ts [single | killed | early | upgraded]
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../src/base/assert.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import {
-  type Fixture,
-  firstWaiter,
-  itemsIn,
-  masterKey,
-  nodesOf,
-  type Reply,
-  saveFixture,
-  send,
-} from "./fixture.ts";
-import { builtRelease } from "./releases.ts";
+import { type Fixture, itemsIn, masterKey, nodesOf, send, unpackFixture } from "./fixture.ts";
+import { populateLaterFeatures, populateLocksAndConfig, type Recorded } from "./populate.ts";
+import { saveRecording } from "./recordings.ts";
+import { builtRelease, lastRelease } from "./releases.ts";
 
-const [name = "", only] = process.argv.slice(2);
-const { main } = builtRelease(name);
+const [only] = process.argv.slice(2);
+const { main } = builtRelease();
 const hourMs = 3_600_000;
-
-type Recorded = Pick<Fixture, "reads" | "writes" | "roles">;
-
-/**
- * Uses every command of the first release, with successes and errors, and leaves leases, holders
- * and waiters behind.
- */
-async function populate(url: string): Promise<Recorded> {
-  const writes: Record<string, Reply> = {};
-  let count = 0;
-  const write = async (
-    status: number,
-    request: string,
-    json?: unknown,
-    headers: Record<string, string> = {},
-  ) => {
-    const id = headers["idempotency-key"] ?? `request-${++count}`;
-    const reply = await send(url, request, json, { "idempotency-key": id, ...headers });
-    if (reply.status !== status)
-      throw new Error(`${request}: expected ${status}, got ${JSON.stringify(reply)}`);
-    writes[id] = reply;
-    return reply.body;
-  };
-  const acquire = (status: number, lock: string, json: object, headers = {}) =>
-    write(status, `POST /v1/locks/${lock}/acquire?holdMs=0`, json, headers);
-  const release = (lock: string, { leaseId, fence }: Reply["body"], status = 200) =>
-    write(status, `POST /v1/locks/${lock}/release`, { leaseId, fence });
-  const lease = async (ttlMs: number, owner: string) =>
-    (await write(201, "POST /v1/leases", { ttlMs, owner })).leaseId;
-
-  const revisions: number[] = [];
-  revisions.push(
-    (await write(201, "PUT /v1/config/app/pool", { size: 1 }, { "idempotency-key": "first-put" }))
-      .modRevision,
-  );
-  for (let size = 2; size <= 4; size++) {
-    revisions.push(
-      (await write(200, "PUT /v1/config/app/pool", { size }, { "keyhold-comment": `size ${size}` }))
-        .modRevision,
-    );
-  }
-  await write(412, "PUT /v1/config/app/pool", 0, { "if-match": '"1"' });
-  await write(412, "PUT /v1/config/app/pool", 0, { "if-none-match": "*" });
-  revisions.push((await write(201, "PUT /v1/config/app/gone", "soon")).modRevision);
-  revisions.push((await write(200, "DELETE /v1/config/app/gone")).revision);
-  await write(404, "DELETE /v1/config/app/gone");
-  await write(201, "PUT /v1/config/app/gone", "back");
-  await write(201, `PUT /v1/config/app/${encodeURIComponent("größe/🔑")}`, "ünïcödé");
-  await write(201, "PUT /v1/config/app/large", "x".repeat(20_000));
-  const reserved =
-    name === "af68e87"
-      ? ["_schemas/app/", "_schemas/junk", "_policies/app/", "_staged/app/pool"]
-      : [];
-  if (name === "af68e87") {
-    await write(201, "PUT /v1/config/_schemas%2Fapp%2F", { type: "null" });
-    await write(201, "PUT /v1/config/_schemas/junk", "not a schema");
-    await write(201, "PUT /v1/config/_policies%2Fapp%2F", { commentRequired: true, keysMax: 0 });
-    await write(201, "PUT /v1/config/_staged/app/pool", 7);
-    await write(201, "PUT /v1/config/app/deep", JSON.parse(`${"[".repeat(150)}${"]".repeat(150)}`));
-  }
-
-  const session = await lease(hourMs, "session");
-  await write(201, `PUT /v1/config/app/presence?lease=${session}`, "here");
-  await write(201, `PUT /v1/config/app/untied?lease=${session}`, 1);
-  await write(200, "PUT /v1/config/app/untied", 2);
-  await write(200, `POST /v1/leases/${session}/keepalive`);
-
-  // A lease expires with a key, a held lock and a wait on it. The lock passes to the next waiter.
-  await acquire(200, "jobs/blocked", { leaseId: session });
-  const short = await lease(1500, "short");
-  await write(201, `PUT /v1/config/app/ephemeral?lease=${short}`, true);
-  await acquire(200, "jobs/expiring", { leaseId: short });
-  await acquire(202, "jobs/blocked", { leaseId: short, waitMs: hourMs });
-  await acquire(202, "jobs/expiring", { ttlMs: hourMs, waitMs: hourMs, owner: "heir" });
-  await acquire(202, "jobs/blocked", { ttlMs: hourMs, waitMs: 500, owner: "impatient" });
-  await until(
-    "the lease expires",
-    20_000,
-    async () => (await send(url, `GET /v1/leases/${short}`)).status === 404 || undefined,
-  );
-
-  const turn = await acquire(200, "jobs/passed", { ttlMs: hourMs, owner: "one" });
-  await acquire(409, "jobs/passed", { ttlMs: hourMs });
-  await acquire(202, "jobs/passed", { leaseId: session, waitMs: hourMs });
-  await acquire(409, "jobs/passed", { leaseId: session, waitMs: hourMs });
-  const cancelled = await acquire(202, "jobs/passed", { ttlMs: hourMs, waitMs: hourMs });
-  await write(200, `DELETE /v1/locks/jobs/passed/queue/${cancelled.ticket}`);
-  await release("jobs/passed", turn);
-  await release("jobs/passed", turn, 409);
-  await write(200, "DELETE /v1/locks/jobs/passed/holder");
-  const revoked = await lease(hourMs, "revoked");
-  await acquire(200, "jobs/passed", { leaseId: revoked });
-  await write(200, `DELETE /v1/leases/${revoked}`);
-
-  await acquire(
-    200,
-    "jobs/queue",
-    { ttlMs: hourMs, owner: "holder" },
-    { "idempotency-key": "holder" },
-  );
-  await acquire(202, "jobs/queue", firstWaiter, { "idempotency-key": "first-waiter" });
-  await acquire(202, "jobs/queue", { leaseId: session, waitMs: hourMs, owner: "second-waiter" });
-  await acquire(202, "jobs/queue", {
-    ttlMs: 500 + (name === "af68e87" ? 0 : hourMs),
-    waitMs: hourMs,
-    owner: "third-waiter",
-  });
-
-  // From storage format 10 on, replaced versions are packed into chunks.
-  const hasChunks = name !== "af68e87" && name !== "fa7984d";
-  if (hasChunks) {
-    for (let version = 1; version <= 40; version++)
-      await write(version === 1 ? 201 : 200, "PUT /v1/config/busy", version, {
-        "keyhold-comment": `version ${version}`,
-      });
-  }
-
-  // From storage format 11 on, a version may have tagged fields, as the stub of a purged one has.
-  const hasMetadata = hasChunks && name !== "fbefeb12";
-  if (hasMetadata) {
-    await write(201, "PUT /v1/config/leaked", "secret");
-    await write(200, "PUT /v1/config/leaked", "rotated");
-    await write(200, "POST /v1/purge/leaked", { all: true });
-  }
-
-  const learner = {
-    id: "guest",
-    peerUrl: "http://127.0.0.1:9098",
-    apiUrl: "http://127.0.0.1:9099",
-  };
-  for (const reply of [
-    await send(url, "POST /v1/cluster/members", learner),
-    await send(url, "DELETE /v1/cluster/members/guest"),
-  ]) {
-    if (reply.status >= 300) throw new Error(`membership change failed: ${JSON.stringify(reply)}`);
-  }
-
-  const paths = [
-    "/v1/config?prefix=app/",
-    ...reserved.map((key) => `/v1/config/${encodeURIComponent(key)}`),
-    ...revisions.flatMap((revision) =>
-      ["pool", "gone"].map((key) => `/v1/config/app/${key}?revision=${revision}`),
-    ),
-    ...(hasChunks ? ["/v1/history/busy?limit=40"] : []),
-    ...(hasMetadata ? ["/v1/history/leaked"] : []),
-    "/v1/locks?prefix=jobs/",
-    "/v1/locks/jobs/queue",
-    `/v1/leases/${session}`,
-  ];
-  const reads: Record<string, Reply> = {};
-  for (const path of paths) reads[path] = await send(url, `GET ${path}`);
-  return { reads, writes };
-}
+/** Longer than a node waits before it writes a checkpoint. */
+const checkpointMs = 5_000;
 
 async function record(
   suffix: string,
@@ -192,11 +30,9 @@ async function record(
   const nodes = nodesOf(plan, root);
   try {
     const recorded = await run(nodes, root);
-    saveFixture(`${name}-${suffix}`, {
-      ...plan,
-      ...recorded,
-      items: plan.ids.flatMap((id) => itemsIn(root, id)),
-    });
+    const paths = [...plan.ids, "saved", "backups"].filter((path) => existsSync(join(root, path)));
+    const items = paths.flatMap((path) => itemsIn(root, path));
+    saveRecording(`${lastRelease.commit}-${suffix}`, { ...plan, ...recorded, items });
   } catch (error) {
     for (const node of nodes) process.stderr.write(node.output);
     throw error;
@@ -215,45 +51,49 @@ async function start(
   return at(nodes, 0).apiUrl;
 }
 
-/** One node. That of af68e87 is killed. Later ones are encrypted, and stopped in order. */
-async function single(nodes: readonly TestNode[], root: string): Promise<Recorded> {
-  writeFileSync(join(root, "key"), masterKey, { mode: 0o600 });
-  const recorded = await populate(
-    await start(
-      nodes,
-      name === "af68e87" ? {} : { KEYHOLD_ENCRYPTION_KEY_FILE: join(root, "key") },
-    ),
-  );
-  await (name === "af68e87" ? at(nodes, 0).kill() : at(nodes, 0).stop());
-  return recorded;
+function merged(first: Recorded, second: Recorded): Recorded {
+  return {
+    reads: { ...first.reads, ...second.reads },
+    writes: { ...first.writes, ...second.writes },
+  };
 }
 
-/** What `make run` leaves after Ctrl-C. */
-async function dev(nodes: readonly TestNode[], root: string, basePort: number): Promise<Recorded> {
-  const child = spawn(process.execPath, [
-    main,
-    "dev",
-    "--data-dir",
-    root,
-    "--base-port",
-    String(basePort),
-  ]);
-  const closed = once(child, "close");
-  child.stderr.pipe(process.stderr);
-  child.stdout.pipe(process.stdout);
-  try {
-    let output = "";
-    child.stdout.on("data", (chunk) => (output += chunk));
-    await until(
-      "the cluster is ready",
-      60_000,
-      () => output.includes("Keyhold is ready") || undefined,
-    );
-    return await populate(at(nodes, 0).apiUrl);
-  } finally {
-    child.kill("SIGINT");
-    await closed;
-  }
+async function populate(url: string): Promise<Recorded> {
+  return merged(await populateLocksAndConfig(url), await populateLaterFeatures(url));
+}
+
+function encrypted(root: string): Record<string, string> {
+  writeFileSync(join(root, "key"), masterKey, { mode: 0o600 });
+  return { KEYHOLD_ENCRYPTION_KEY_FILE: join(root, "key") };
+}
+
+/** One encrypted node that is stopped in order, with snapshots of each kind and its backups. */
+async function single(nodes: readonly TestNode[], root: string): Promise<Recorded> {
+  const key = encrypted(root);
+  const url = await start(nodes, key);
+  const recorded = await populate(url);
+
+  mkdirSync(join(root, "saved"));
+  const save = (file: string, flags: readonly string[], env = {}) =>
+    execFileSync(process.execPath, [main, "snapshot", "save", `saved/${file}`, ...flags], {
+      cwd: root,
+      env: { ...env, KEYHOLD_ENDPOINTS: url },
+    });
+  save("full", []);
+  save("encrypted", [], key);
+  save("keys-only", ["--keys-only"]);
+
+  const location = join(root, "backups");
+  mkdirSync(location);
+  await at(nodes, 0).stop();
+  await start(nodes, { ...key, KEYHOLD_BACKUP_TO: location, KEYHOLD_BACKUP_INTERVAL_MS: "5000" });
+  await until(
+    "a backup is verified",
+    60_000,
+    () => readdirSync(location).some((name) => name.endsWith(".verified")) || undefined,
+  );
+  await at(nodes, 0).stop();
+  return recorded;
 }
 
 /**
@@ -292,12 +132,39 @@ async function killed(nodes: readonly TestNode[]): Promise<Recorded> {
   };
 }
 
+/**
+ * The third founder is killed before the first election, so it never publishes its version. The
+ * others have client commands of cluster version 1 in their checkpoints, and one after them.
+ */
+async function early(nodes: readonly TestNode[]): Promise<Recorded> {
+  const [first, second, third] = nodes as [TestNode, TestNode, TestNode];
+  for (const node of nodes) node.start(main, { KEYHOLD_ELECTION_TICKS: "200" });
+  const status = (node: TestNode) => send(node.apiUrl, "GET /v1/cluster").catch(() => undefined);
+  for (const node of nodes)
+    await until("it has formed", 60_000, async () => (await status(node))?.body.storeId);
+  await third.kill();
+  await first.untilReady();
+
+  const { reads, writes } = await populateLocksAndConfig(first.apiUrl);
+  await delay(checkpointMs);
+  const last = await send(first.apiUrl, "POST /v1/locks/last/acquire", { ttlMs: hourMs });
+  if ((await status(first))?.body.clusterVersion !== 1) throw new Error("the version has risen");
+  await Promise.all([first.kill(), second.kill()]);
+  return { reads, writes: { ...writes, last } };
+}
+
+/** A node of 0.1.0 that was upgraded and used. Its log still starts at index 1. */
+async function upgraded(nodes: readonly TestNode[], root: string): Promise<Recorded> {
+  const before = unpackFixture("fa7984d-single", root);
+  const after = await populateLaterFeatures(await start(nodes, encrypted(root)));
+  await at(nodes, 0).kill();
+  return merged(before, after);
+}
+
 // Below the ports that other tests pick.
-const firstPort = { af68e87: 9100, fa7984d: 9400 }[name] ?? 9700;
 const three = ["n1", "n2", "n3"];
-await record("single", { ids: ["n1"], basePort: firstPort }, single);
-await record("killed", { ids: three, basePort: firstPort + 10 }, killed);
-if (name === "af68e87")
-  await record("dev", { ids: three, basePort: firstPort + 20 }, (...args) =>
-    dev(...args, firstPort + 20),
-  );
+await record("single", { ids: ["n1"], basePort: 9700 }, single);
+await record("killed", { ids: three, basePort: 9710 }, killed);
+await record("early", { ids: three, basePort: 9720 }, early);
+// The port is that of the fixture from which it starts.
+await record("upgraded", { ids: ["n1"], basePort: 9400 }, upgraded);

@@ -3,7 +3,7 @@ import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { readPages } from "../../../src/server/read-pages.ts";
 import { startGuardedApi } from "../../kit/api/guarded-api.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { findings, openPage, startBrowser, type Watched } from "./browser.ts";
 
 /** Text that is found on a page only if it was rendered as text. */

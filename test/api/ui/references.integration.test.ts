@@ -6,7 +6,7 @@ import { schemaAnchor } from "../../../api/ui/references/viewer-spec.ts";
 import { document } from "../../../openapi/generated/document.ts";
 import { readPages } from "../../../src/server/read-pages.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { findings, hasBrowser, openPage, startBrowser, type Watched } from "./browser.ts";
 
 const pages = readPages(join(projectRoot(), "dist/ui"));

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { builtRelease } from "../../upgrade/releases.ts";
 import { type SystemName, type SystemOptions, startSystem } from "../compare/systems.ts";
 import { buildWithEtcdClient, providePackage, provideSystems } from "../compare/tools.ts";

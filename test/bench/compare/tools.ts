@@ -6,7 +6,7 @@ import { type ExecFileSyncOptions, execFileSync, spawnSync } from "node:child_pr
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import type { SystemName } from "./systems.ts";
 
 /** The directory whose package.json lists the comparisons' own dependencies. */

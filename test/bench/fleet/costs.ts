@@ -2,7 +2,7 @@
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { builtRelease } from "../../upgrade/releases.ts";
 import { median } from "../compare/report.ts";
 import { type FleetCluster, startKeyhold } from "./clusters.ts";

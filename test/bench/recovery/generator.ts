@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { cpuSecondsOf } from "../../kit/cpu-time.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { until } from "../../kit/until.ts";
 import { buildWithEtcdClient } from "../compare/tools.ts";
 import type { ClusterName } from "./cluster.ts";

@@ -1,6 +1,7 @@
 /** Runs the same programs on a release and on a candidate, each with its own SDK and nodes. */
 import { tmpdir } from "node:os";
-import { keyholdMain, projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
+import { keyholdMain } from "../../kit/test-node.ts";
 import { builtRelease } from "../../upgrade/releases.ts";
 import { describeMachine } from "../compare/machine.ts";
 import { type Overload, overloads, raiseLoad } from "./overloads.ts";

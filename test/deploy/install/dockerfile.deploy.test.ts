@@ -8,7 +8,7 @@ import { cpSync, existsSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../../kit/ports.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { cleanUp, installTimeoutMs, run, sourceFiles, temporaryDirectory } from "./project.ts";
 
 afterAll(cleanUp);

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { freePorts } from "../../kit/ports.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { Running, startDev } from "../../src/cli/command.ts";
 import { cleanUp, emptyProject, installTimeoutMs, npm, run } from "./project.ts";
 

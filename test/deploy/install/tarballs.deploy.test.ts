@@ -16,7 +16,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { hasBrowser } from "../../api/ui/browser.ts";
 import { readPage } from "../../docs/pages.ts";
 import { freePorts } from "../../kit/ports.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { lacks, program } from "../../programs.ts";
 import { Running, startDev } from "../../src/cli/command.ts";
 import { artifacts } from "../artifacts.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startBrowser } from "../../api/ui/browser.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { until } from "../../kit/until.ts";
 
 /** The copy of Vite that vitest depends on. */

@@ -5,7 +5,7 @@ import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startApi, type TestApi } from "../../kit/api/harness.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { endAll, Running } from "../../src/cli/command.ts";
 
 let api: TestApi;

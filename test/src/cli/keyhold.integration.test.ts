@@ -8,7 +8,8 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { options } from "../../../src/settings/options.ts";
 import { call } from "../../cluster/rest.ts";
 import { freeBasePort, freePorts } from "../../kit/ports.ts";
-import { keyholdMain, projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
+import { keyholdMain } from "../../kit/test-node.ts";
 import { until } from "../../kit/until.ts";
 
 let directory = "";

@@ -11,7 +11,8 @@ import { createClient, type KeyholdClient, unwrap } from "../../../openapi/clien
 import { blocksOf, outputPattern, readPage } from "../../docs/pages.ts";
 import { freeBasePort } from "../../kit/ports.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
-import { keyholdMain, projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
+import { keyholdMain } from "../../kit/test-node.ts";
 import { eventually } from "../../kit/until.ts";
 import { endAll, keyhold, Running, startDev } from "./command.ts";
 import { Screen, type ScreenOptions } from "./screen.ts";

@@ -8,12 +8,7 @@ import type { Command, CommandBody, Precondition } from "../../../src/machine/co
 import { deletionType, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { leaseIdAt, toFence, toRevision, toTicket } from "../../../src/machine/types.ts";
-import {
-  clusterVersionSupported,
-  fencedBreakSinceVersion,
-  taggedGuardSinceVersion,
-  waitingSetsSinceVersion,
-} from "../../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { toClusterTimeMs, toLogIndex, toNodeId, toTerm } from "../../../src/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { bytes, make } from "./machine-fixture.ts";
@@ -203,14 +198,13 @@ function picked<T>(items: readonly T[], pick: number): T | undefined {
   return items[pick % Math.max(items.length, 1)];
 }
 
-function bodyOf(plan: Plan, model: NaiveModel, clusterVersion: number): CommandBody | undefined {
+export function bodyOf(plan: Plan, model: NaiveModel): CommandBody | undefined {
   const { name, key, pick, ttlMs, waitMs, stale } = plan;
   const leaseId =
     (stale ? undefined : picked(model.leases, pick)?.id) ?? leaseIdAt(toRevision(999));
   const some = picked(model.holds, pick);
   const held = { name: some?.name ?? name, fence: toFence(stale ? pick : (some?.fence ?? 1)) };
   const guard = ttlMs % 4 === 0 ? { guard: held } : {};
-  const laterGuard = clusterVersion >= taggedGuardSinceVersion ? guard : {};
   const lease =
     plan.existing && model.leases.length > 0
       ? ({ kind: "existing", leaseId } as const)
@@ -269,7 +263,7 @@ function bodyOf(plan: Plan, model: NaiveModel, clusterVersion: number): CommandB
         precondition: preconditionOf(plan, model),
         leaseId: plan.existing ? leaseId : null,
         comment: "counted",
-        ...laterGuard,
+        ...guard,
       };
     }
     case "delete":
@@ -294,7 +288,7 @@ function bodyOf(plan: Plan, model: NaiveModel, clusterVersion: number): CommandB
       const other = at(keys, pick % keys.length);
       return {
         kind: "transaction",
-        ...laterGuard,
+        ...guard,
         conditions: [
           { kind: "fence" as const, ...held },
           { kind: "key" as const, key, precondition: preconditionOf(plan, model) },
@@ -320,8 +314,7 @@ function bodyOf(plan: Plan, model: NaiveModel, clusterVersion: number): CommandB
       };
     case "acquireSet": {
       const others = names.filter((_, place) => ((1 + (pick % 7)) >> place) % 2 === 1);
-      const set = { ...make.acquire(name, { ttlMs, waitMs }), others, ...(stale && { lease }) };
-      return clusterVersion < waitingSetsSinceVersion ? undefined : set;
+      return { ...make.acquire(name, { ttlMs, waitMs }), others, ...(stale && { lease }) };
     }
     case "acquire": {
       const terms = {
@@ -350,7 +343,7 @@ function bodyOf(plan: Plan, model: NaiveModel, clusterVersion: number): CommandB
       };
     }
     case "break":
-      if (ttlMs % 2 === 0 && clusterVersion >= fencedBreakSinceVersion)
+      if (ttlMs % 2 === 0)
         return { kind: "lockBreak", ...held };
       return { kind: "lockBreak", name, ...(plan.existing && { reason: "why" }) };
     case "ask":
@@ -463,9 +456,8 @@ export function stepModel(
   model: NaiveModel,
   plan: Plan,
   index: number,
-  clusterVersion = clusterVersionSupported,
 ) {
-  const body = bodyOf(plan, model, clusterVersion);
+  const body = bodyOf(plan, model);
   // A retry must name the same lock, because the machine trusts the fingerprint.
   const caller = callerOf(plan.who, model);
   const fingerprint = `${caller?.name} ${plan.verb} ${plan.name}`;

@@ -15,7 +15,7 @@ import { baseAt, command, logWrite, noop } from "../../contracts/entries.ts";
 import { written } from "../../contracts/storage-contract.ts";
 import { failCalls, intercept, openFilesIn, systemError } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
-import { projectRoot } from "../../kit/test-node.ts";
+import { projectRoot } from "../../kit/project-root.ts";
 import { receiveOwnSnapshot } from "./fixtures.ts";
 import { newLog, openLog, write } from "./log/log-rig.ts";
 import { optionsFor } from "./storage-options.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { onTestFinished } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
-import { projectRoot } from "../../../kit/test-node.ts";
+import { projectRoot } from "../../../kit/project-root.ts";
 import { until } from "../../../kit/until.ts";
 
 /** Accepts only numbers, and for the names that start with `any`, everything. */

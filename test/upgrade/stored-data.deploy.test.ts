@@ -1,10 +1,12 @@
+/** Opens the data directories, snapshots and backups that earlier releases wrote. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { clusterVersionSupported } from "../../src/machine/versions.ts";
+import { mismatchesAfterPass } from "../cluster/state-checks.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
@@ -36,6 +38,8 @@ function open(name: string) {
   };
 }
 
+const comparing = { KEYHOLD_STATE_CHECK_INTERVAL_MS: "100" };
+
 /** A long election timeout keeps one leader on a busy machine. */
 async function start(
   nodes: readonly TestNode[],
@@ -46,15 +50,15 @@ async function start(
   for (const node of nodes) await node.untilReady();
 }
 
-/** Without the fields that count down. */
+/** Without the fields that depend on the time of the read. */
 function timeless(reply: Reply): Reply {
   return JSON.parse(
-    JSON.stringify(reply, (key, value) => (/remainingMs$/i.test(key) ? undefined : value)),
+    JSON.stringify(reply, (key, value) => (/remainingMs$|^health(Detail)?$/i.test(key) ? undefined : value)),
   );
 }
 
 /** The node responds to every recorded read as the release did. It may add fields. */
-async function expectSameReads(url: string, { reads }: Fixture): Promise<void> {
+async function expectSameReads(url: string, { reads }: Pick<Fixture, "reads">): Promise<void> {
   for (const [path, reply] of Object.entries(reads)) {
     const found = await send(url, `GET ${path}`);
     if (reply.status !== 200) expect(found.status, path).toBe(reply.status);
@@ -196,24 +200,24 @@ test("values of af68e87 under reserved prefixes stay plain values in a restored 
   }
 });
 
-test("a new node joins a migrated cluster", async () => {
-  const { root, fixture, node } = open("af68e87-single");
-  const url = (offset: number) => `http://127.0.0.1:${fixture.basePort + offset}`;
-  const newcomer = nodesOf({ ...fixture, ids: ["n1", "n2"] }, root)[1] ?? expect.unreachable();
-  onTestFinished(() => newcomer.kill());
-  await start([node("n1")]);
-  expect(
-    (
-      await send(url(1), "POST /v1/cluster/members", {
-        id: "n2",
-        apiUrl: url(2),
-        peerUrl: url(102),
-      })
-    ).status,
-  ).toBe(201);
-  await start([newcomer], { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_JOIN: url(101) });
-  await expectSameReplicas([node("n1"), newcomer]);
-});
+test.each(["af68e87-single", "040dd8ab-upgraded"])(
+  "a node that joins the cluster of %s reaches the same state",
+  async (name) => {
+    const { root, fixture, node, encrypted } = open(name);
+    const url = (offset: number) => `http://127.0.0.1:${fixture.basePort + offset}`;
+    const newcomer = nodesOf({ ...fixture, ids: ["n1", "n2"] }, root)[1] ?? expect.unreachable();
+    onTestFinished(() => newcomer.kill());
+    await start([node("n1")], { ...encrypted, ...comparing });
+    await expectSameReads(url(1), fixture);
+
+    const member = { id: "n2", apiUrl: url(2), peerUrl: url(102) };
+    expect((await send(url(1), "POST /v1/cluster/members", member)).status).toBe(201);
+    await start([newcomer], { ...encrypted, KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_JOIN: url(101) });
+    await expectSameReads(url(2), fixture);
+    await expectSameReplicas([node("n1"), newcomer]);
+    expect(await mismatchesAfterPass([node("n1"), newcomer])).toEqual([0, 0]);
+  },
+);
 
 test.for([
   { first: "follower", late: "leader", uncommitted: 404 },
@@ -277,7 +281,7 @@ test("keyhold dev continues on the data of af68e87's make run", async () => {
   });
 });
 
-describe.each(["fa7984d", "fbefeb12", "3398e793"])("release %s", (release) => {
+describe.each(["fa7984d", "fbefeb12", "3398e793", "040dd8ab"])("release %s", (release) => {
   test("an encrypted node starts with its data, and again once it has written to it", async () => {
     const { fixture, node, encrypted } = open(`${release}-single`);
     const url = node("n1").apiUrl;
@@ -293,9 +297,95 @@ describe.each(["fa7984d", "fbefeb12", "3398e793"])("release %s", (release) => {
 
   test("three killed nodes start with their data", async () => {
     const { fixture, node, nodes } = open(`${release}-killed`);
-    await start(nodes);
+    await start(nodes, comparing);
     await expectSameReads(node("n1").apiUrl, fixture);
     await expectToContinue(node("n1").apiUrl, fixture);
     await expectSameReplicas(nodes);
+    expect(await mismatchesAfterPass(nodes)).toEqual([0, 0, 0]);
   });
+});
+
+test("founders of 1.3.0 that stayed at cluster version 1 serve without the third, which then catches up", async () => {
+  const { fixture, node, nodes } = open("040dd8ab-early");
+  const url = node("n1").apiUrl;
+  await start([node("n1"), node("n2")], comparing);
+  await expectSameReads(url, fixture);
+  expect((await send(url, "GET /v1/locks/last")).body.holders).toMatchObject([
+    { fence: fixture.writes["last"]?.body.fence },
+  ]);
+  await expectToContinue(url, fixture);
+
+  await start([node("n3")], comparing);
+  await expectSameReplicas(nodes);
+  expect(await mismatchesAfterPass(nodes)).toEqual([0, 0, 0]);
+});
+
+/** The jobs, change requests, rules and tokens of 1.3.0 still work. */
+async function expectLaterFeaturesToWork(node: TestNode, { reads, writes }: Fixture, settings) {
+  const post = (path: string, json: object) => send(node.apiUrl, `POST /v1/${path}`, json);
+  const startJob = (job: string, tick: number) =>
+    post(`jobs/${job}/start`, { tick, ttlMs: 60_000 });
+  expect((await startJob("nightly", 2)).body.code).toBe("tick_taken");
+  expect((await startJob("paused", 4)).body.code).toBe("tick_taken");
+  expect((await startJob("retried", 4)).body).toMatchObject({ attempt: 2 });
+
+  const [{ id }] = reads["/v1/change-requests"].body.items;
+  const { revision } = (await send(node.apiUrl, `GET /v1/change-requests/${id}`)).body;
+  expect((await send(node.apiUrl, "PUT /v1/config/prod/pending", 2)).body.code).toBe(
+    "approval_required",
+  );
+  expect((await post(`change-requests/${id}/reject`, { revision })).status).toBe(200);
+  expect((await send(node.apiUrl, "PUT /v1/config/typed/name", 1)).status).toBe(422);
+
+  await node.stop();
+  await start([node], { ...settings, KEYHOLD_AUTH: "required" });
+  const headers = { authorization: `Bearer ${writes["token"].body.token}` };
+  const read = (key: string) => send(node.apiUrl, `GET /v1/config/${key}`, undefined, headers);
+  expect([(await read("typed/name")).status, (await read("counted")).status]).toEqual([200, 403]);
+}
+
+describe("the data of 1.3.0", () => {
+  test("keeps working in its data directory", async () => {
+    const { fixture, node, encrypted } = open("040dd8ab-single");
+    await start([node("n1")], encrypted);
+    await expectLaterFeaturesToWork(node("n1"), fixture, encrypted);
+  });
+
+  async function restore(source: string) {
+    const { root, fixture, node, encrypted } = open("040dd8ab-single");
+    rmSync(node("n1").dataDir, { recursive: true });
+    await start([node("n1")], { ...encrypted, KEYHOLD_RESTORE_FROM: join(root, source) });
+    return { fixture, node: node("n1"), encrypted };
+  }
+
+  /** A restore ends leases and locks, and with them a job's run. Of history, it keeps 20 versions. */
+  const isRestored = (path: string) => !/locks|leases|jobs\/running|prefix=app|revision=|counted/.test(path);
+
+  test.each(["saved/full", "saved/encrypted", "backups"])("is restored from %s", async (source) => {
+    const { fixture, node, encrypted } = await restore(source);
+    const reads = Object.entries(fixture.reads).filter(([path]) => isRestored(path));
+    await expectSameReads(node.apiUrl, { reads: Object.fromEntries(reads) });
+    await expectSameValues(node.apiUrl, fixture);
+    const { items } = fixture.reads["/v1/history/counted?limit=40"].body;
+    const kept = await send(node.apiUrl, "GET /v1/history/counted?limit=20");
+    expect(kept.body.items).toMatchObject(items.slice(0, 20));
+    await expectLaterFeaturesToWork(node, fixture, encrypted);
+  });
+
+  test("is restored from a snapshot of keys", async () => {
+    const { fixture, node } = await restore("saved/keys-only");
+    await expectSameValues(node.apiUrl, fixture);
+    expect((await send(node.apiUrl, "PUT /v1/config/typed/name", 1)).status).toBe(422);
+    expect((await send(node.apiUrl, "PUT /v1/config/prod/a", 1)).body.code).toBe(
+      "approval_required",
+    );
+  });
+
+  async function expectSameValues(url: string, { reads }: Fixture): Promise<void> {
+    const valuesIn = ({ body }: Reply) =>
+      body.items.filter(({ leaseId }) => leaseId === null).map(({ key, value }) => [key, value]);
+    for (const [path, reply] of Object.entries(reads))
+      if (path.startsWith("/v1/config?"))
+        expect(valuesIn(await send(url, `GET ${path}`)), path).toEqual(valuesIn(reply));
+  }
 });
