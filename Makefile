@@ -75,8 +75,8 @@ test-full: build-programs ## Run the quick tests at their full size, and the slo
 test-integration: build ## Test real processes and other programs (make packages)
 	@$(vitest) --project integration
 
-test-deploy: build ## Test installs, the chart and earlier releases (SIZE=full)
-	@node --import tsx test/upgrade/build-releases.ts
+test-deploy: build ## Test installs, the chart and upgrades (SIZE=full)
+	@node --import tsx test/upgrade/build-release.ts
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.
@@ -92,7 +92,7 @@ test-versions: build-programs ## Run the quick and slow tests on each supported 
 	  PATH=$${node%/*}:$$PATH $(vitest) $(quick) --project slow || exit; done
 
 test-load: build ## Run *.long.test.ts, and test-deploy at its full size
-	@SIZE=full node --import tsx test/upgrade/build-releases.ts
+	@node --import tsx test/upgrade/build-release.ts
 	@SIZE=full $(vitest) --project deploy --project long
 
 test-power: build-tools ## Cut the power of ext4 and xfs (Linux, as root; CUTS=)

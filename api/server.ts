@@ -157,12 +157,12 @@ function addGauges(
   { metrics, bodyWriter, bodies, shedding }: App["context"],
 ): void {
   const { add } = metrics;
-  add({ name: "keyhold_requests_shed", value: () => shedding.rejected });
+  add({ name: "keyhold_requests_shed_total", value: () => shedding.rejected });
   add({ name: "keyhold_bodies_unfinished_bytes", value: () => bodies.status.bytes });
-  add({ name: "keyhold_bodies_ended", value: () => bodies.status.evictions });
+  add({ name: "keyhold_bodies_ended_total", value: () => bodies.status.evictions });
   add({ name: "keyhold_intake_connections", value: () => readThrottle.heldConnections });
   add({ name: "keyhold_intake_bytes", value: () => readThrottle.status.heldBytes });
-  add({ name: "keyhold_intake_cut", value: () => readThrottle.status.evictions });
+  add({ name: "keyhold_intake_cut_total", value: () => readThrottle.status.evictions });
   add({ name: "keyhold_answers_unsent_bytes", value: () => bodyWriter.status.bytes });
-  add({ name: "keyhold_answers_cut", value: () => bodyWriter.status.disconnects });
+  add({ name: "keyhold_answers_cut_total", value: () => bodyWriter.status.disconnects });
 }

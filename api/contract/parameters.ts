@@ -162,7 +162,7 @@ function splitQuery(
 /**
  * Proxies normalize paths but not query strings, so a client may send a key or a lock name in the
  * query string, with `-` in its place in the path. Errors name the path parameter, because the SDK
- * concludes from an error about the query parameter that the node is too old to support it.
+ * of 1.3.0 takes an error about the query parameter for the sign of an older node.
  */
 function withNameFromQuery(
   pathTexts: Texts,

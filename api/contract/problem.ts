@@ -288,10 +288,6 @@ export const serviceErrors: Table<ServiceError> = {
     detail: "Only its proposer can amend or withdraw a change request. A reviewer can reject it.",
     extensions: { verb: "write", kind: "config", name: `_staged/${key}` },
   })),
-  partOfRequest: define("approval_required", ({ key, id }) => ({
-    detail: `This change belongs to change request ${id}, which is approved as a whole. Use keyhold request approve, or POST /v1/change-requests/${id}/approve.`,
-    extensions: { prefix: key },
-  })),
   rolloutNotFound: define(
     "rollout_not_found",
     () => "This key has no active rollout. Its history shows how the last one ended.",
@@ -441,7 +437,7 @@ export const membershipErrors: Table<RejectedChange> = {
   ),
   notCaughtUp: define("not_caught_up", (error) => ({
     detail: `${error.learner ?? error.id} is ${error.lagEntries} entries behind, and is not responding or needs more than an election timeout to store them. Check the node, its disk and its network, and retry when it has caught up.`,
-    extensions: { lagEntries: error.lagEntries, behindEntries: error.lagEntries },
+    extensions: { lagEntries: error.lagEntries },
   })),
   lastVoter: define(
     "last_voter",
@@ -460,7 +456,6 @@ export const membershipErrors: Table<RejectedChange> = {
     "member_unreachable",
     (error) => `Cannot move ${error.id} to ${error.peerUrl}: ${error.why}. Nothing was changed.`,
   ),
-  upgradeInProgress: serviceErrors.upgradeInProgress,
   instanceUnknown: define("instance_unknown", (error) => ({
     detail: `${error.learner ?? error.id} has not registered its data directory yet, so the cluster could not detect a replaced one. Check that it is running, and retry.`,
     retryAfterMs: membershipRetryMs,

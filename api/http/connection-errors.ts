@@ -43,7 +43,7 @@ export function handleConnectionErrors(
   metrics.add({ name: "keyhold_connections", value: () => connections });
   metrics.add({ name: "keyhold_connections_max", value: () => limits.connectionsMax });
   metrics.add({ name: "keyhold_connections_over_limit_total", value: () => excess.total });
-  metrics.add({ name: "keyhold_connections_dropped", value: () => dropped });
+  metrics.add({ name: "keyhold_connections_dropped_total", value: () => dropped });
   server.on("connection", (socket) => {
     connections += 1;
     socket.on("close", countClosed);

@@ -109,7 +109,7 @@ export function enableTls(
     responder.sendRaw(socket, problemReply(invalidRequest(detail)), undefined);
   };
   metrics.add({ name: "keyhold_tls_waiting", value: () => waiting.size });
-  metrics.add({ name: "keyhold_tls_refused", value: () => failures + waiting.closed });
+  metrics.add({ name: "keyhold_tls_refused_total", value: () => failures + waiting.closed });
   if (tls === undefined) return waiting;
   terminateTls(server, {
     ...tls,

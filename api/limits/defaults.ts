@@ -11,7 +11,7 @@ export type ApiLimits = {
   /** After this, a write fails with `outcome_unknown` and a read with `no_leader`. */
   readonly requestTimeoutMs: number;
   /** The longest poll of an acquire, after which it gets 202 and a ticket. */
-  readonly acquireHoldMsMax: number;
+  readonly longPollMsMax: number;
   readonly valueBytesMax: number;
   /** Bytes of a body that is not a config value. */
   readonly bodyBytesMax: number;
@@ -113,7 +113,7 @@ export type WatchLimits = {
 };
 
 type Configured =
-  "requestTimeoutMs" | "acquireHoldMsMax" | "valueBytesMax" | "addressConnectionsPercent";
+  "requestTimeoutMs" | "longPollMsMax" | "valueBytesMax" | "addressConnectionsPercent";
 type ConfiguredOfWatches = "watchesMax" | "watchesPerSocketMax";
 
 /** The limits that are not settings. */

@@ -2,9 +2,8 @@
 // built from this table.
 
 /**
- * A counter's name ends in `_total`. One that is listed without that suffix was released as a
- * gauge, and is exported under both names. `labels` must have few values: never a key, a lock name
- * or a principal.
+ * A counter's name ends in `_total`. `labels` must have few values: never a key, a lock name or a
+ * principal.
  */
 export type MetricSpec = {
   readonly type: "gauge" | "counter" | "histogram";
@@ -23,11 +22,6 @@ const histogram = (help: string, ...labels: string[]): MetricSpec => ({
   help,
   labels,
 });
-
-/** The name under which a metric of the table has its proper type. */
-export function exportedName(name: string, { type }: MetricSpec): string {
-  return type === "counter" && !name.endsWith("_total") ? `${name}_total` : name;
-}
 
 /** The metrics that are read at each scrape, by topic. */
 export const metricGroups = {
@@ -61,7 +55,7 @@ export const metricGroups = {
     keyhold_commit_duration_seconds: histogram(
       "Time from the admission of a client write until it is committed and applied on this node",
     ),
-    keyhold_batch_operations: counter("Operations received in batches"),
+    keyhold_batch_operations_total: counter("Operations received in batches"),
     keyhold_socket_calls_total: counter(
       "Calls received on Socket.IO connections. Each also counts as a request to its REST route",
     ),
@@ -70,27 +64,29 @@ export const metricGroups = {
     keyhold_connections_over_limit_total: counter(
       "Connections over the limit of the node, of an address, or on Socket.IO clients",
     ),
-    keyhold_connections_dropped: counter("Client connections closed without a response"),
+    keyhold_connections_dropped_total: counter("Client connections closed without a response"),
     keyhold_tls_waiting: gauge("Client connections that have not completed the TLS handshake"),
-    keyhold_tls_refused: counter(
+    keyhold_tls_refused_total: counter(
       "Client connections rejected for plain HTTP, a bad certificate or a failed handshake",
     ),
     keyhold_pending_proposals: gauge(
       "Writes in flight on this node; a rising value means overload or a missing quorum",
     ),
     keyhold_pending_reads: gauge("Reads in flight on this node"),
-    keyhold_requests_shed: counter("Requests rejected by load shedding"),
+    keyhold_requests_shed_total: counter("Requests rejected by load shedding"),
     keyhold_answers_unsent_bytes: gauge(
       "Bytes of REST responses buffered for clients that have not read them",
     ),
-    keyhold_answers_cut: counter("Connections closed because the client did not read its response"),
+    keyhold_answers_cut_total: counter(
+      "Connections closed because the client did not read its response",
+    ),
     keyhold_bodies_unfinished_bytes: gauge("Bytes buffered for incomplete request bodies"),
-    keyhold_bodies_ended: counter(
+    keyhold_bodies_ended_total: counter(
       "Incomplete requests aborted because buffered bodies reached their memory limit",
     ),
     keyhold_intake_connections: gauge("Client connections paused by the read throttle"),
     keyhold_intake_bytes: gauge("Bytes received on paused connections and not yet parsed"),
-    keyhold_intake_cut: counter(
+    keyhold_intake_cut_total: counter(
       "Paused connections closed because the read throttle reached its memory limit",
     ),
   },
@@ -153,7 +149,7 @@ export const metricGroups = {
       "Times that a snapshot replaced this node's state because a majority contradicted it",
     ),
     keyhold_cluster_version: gauge("Highest command version that every member supports"),
-    keyhold_entries_skipped: counter(
+    keyhold_entries_skipped_total: counter(
       "Committed entries skipped because they contained no valid command",
     ),
     keyhold_snapshots_sending: gauge("Snapshots being sent to other nodes"),
@@ -170,18 +166,18 @@ export const metricGroups = {
     keyhold_storage_bytes_max: gauge("Size to which the data file may grow"),
     keyhold_disk_free_bytes: gauge("Space left on the file system of the data directory"),
     keyhold_disk_size_bytes: gauge("Size of the file system of the data directory"),
-    keyhold_log_writes: counter("Synced writes to the Raft log"),
-    keyhold_log_write_seconds: counter(
+    keyhold_log_writes_total: counter("Synced writes to the Raft log"),
+    keyhold_log_write_seconds_total: counter(
       "Time spent writing and syncing the log; divide by log writes for the mean latency",
     ),
     keyhold_log_fsync_duration_seconds: histogram(
       "Time that the disk takes for one synced write to the Raft log",
     ),
-    keyhold_log_entries: counter(
+    keyhold_log_entries_total: counter(
       "Entries written to the log; divide by log writes for the mean batch size",
     ),
-    keyhold_state_writes: counter("Write transactions on the data file"),
-    keyhold_state_rows: counter("Rows written to the data file"),
+    keyhold_state_writes_total: counter("Write transactions on the data file"),
+    keyhold_state_rows_total: counter("Rows written to the data file"),
     keyhold_quarantined: gauge("1 while this node recovers lost log entries and does not vote"),
   },
   Backups: {
@@ -209,12 +205,12 @@ export const metricGroups = {
       "Latest time from a heartbeat to the peer's response, including queues; only the leader reports it, for the peers that respond",
       "peer",
     ),
-    keyhold_peer_sent_bytes: counter("Bytes sent to peers"),
+    keyhold_peer_sent_bytes_total: counter("Bytes sent to peers"),
     keyhold_peer_buffered_bytes: gauge("Bytes waiting to be sent to peers"),
-    keyhold_peer_dropped_frames: counter("Messages to peers that were dropped"),
-    keyhold_peer_refused: counter("Requests rejected on the peer port"),
-    keyhold_peer_crowded_out: counter("Unauthenticated connections closed on the peer port"),
-    keyhold_peer_messages_refused: counter("Raft messages from peers that failed validation"),
+    keyhold_peer_dropped_frames_total: counter("Messages to peers that were dropped"),
+    keyhold_peer_refused_total: counter("Requests rejected on the peer port"),
+    keyhold_peer_crowded_out_total: counter("Unauthenticated connections closed on the peer port"),
+    keyhold_peer_messages_refused_total: counter("Raft messages from peers that failed validation"),
     keyhold_certificate_days_left: gauge(
       "Days until the first of this node's certificates expires; NaN without TLS",
     ),

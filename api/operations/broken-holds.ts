@@ -44,7 +44,7 @@ export function breakShape(found: Break): Schemas["LockBreak"] {
     at: isoTime(wallTimeMs),
   };
   if (action !== "jobCancelled") return broken;
-  // Released SDKs know no cancellation, but they abort the run's signal with this reason.
+  // The SDK aborts the run's signal with this reason.
   const reason = ["the run was cancelled", ...about.slice(1)].join(": ");
   return { ...broken, reason, cancellation: { reason: about[1] ?? null } };
 }

@@ -8,10 +8,7 @@ const timeoutMs = 2_000;
 
 type Summary = { readonly health: JobView["health"]; readonly isPaused: boolean };
 
-/**
- * A pause is no value of `health`, because the alerts of earlier releases fire for every value but
- * `ok`.
- */
+/** A pause is no value of `health`, because the alerts fire for every value but `ok`. */
 export function jobMetrics(context: RouteContext): readonly MetricSource[] {
   // A scrape starts all its readings at once, so both metrics come from one pass.
   let reading: Promise<readonly Summary[] | undefined> | undefined;

@@ -21,10 +21,10 @@ export type LongPoll =
 
 export function longPollOf(
   query: { readonly holdMs?: number; readonly untilDone?: boolean },
-  { acquireHoldMsMax }: ApiLimits,
+  { longPollMsMax }: ApiLimits,
 ): Result<LongPoll, Problem> {
   const isShort = defaulted(query.holdMs) < fullPollMs;
-  const holdMs = Math.min(defaulted(query.holdMs), acquireHoldMsMax);
+  const holdMs = Math.min(defaulted(query.holdMs), longPollMsMax);
   if (query.untilDone !== true) return ok({ kind: isShort ? "short" : "full", holdMs });
   return isShort
     ? err(invalidRequest("Send either holdMs or untilDone, but not both.", "query/untilDone"))

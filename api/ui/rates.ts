@@ -34,8 +34,8 @@ export function sampleOf(text: string, atMs: number): Sample {
   for (const line of text.split("\n")) {
     const value = Number(line.slice(line.lastIndexOf(" ") + 1));
     if (line.startsWith("keyhold_revision ")) sample.revision = value;
-    else if (line.startsWith("keyhold_log_writes ")) sample.logWrites = value;
-    else if (line.startsWith("keyhold_log_write_seconds ")) sample.logSeconds = value;
+    else if (line.startsWith("keyhold_log_writes_total ")) sample.logWrites = value;
+    else if (line.startsWith("keyhold_log_write_seconds_total ")) sample.logSeconds = value;
     else if (line.startsWith("nodejs_eventloop_lag_p99_seconds ")) sample.eventLoopSeconds = value;
     else if (
       !/^keyhold_http_request_duration_seconds_(sum|count)\{method="(PUT|POST|DELETE)"/.test(line)

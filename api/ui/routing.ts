@@ -19,18 +19,6 @@ export const views = [
 ] as const;
 export type ViewName = (typeof views)[number];
 
-/** URLs of earlier releases, which bookmarks still use, and what replaces them. */
-const moved: readonly (readonly [RegExp, string])[] = [
-  [/^#live\b/, "#activity"],
-  [/^#access$/, "#admin/roles"],
-  [/^#access\b/, "#admin"],
-  [/^#admin\/(members|doctor)\b.*/, "#cluster"],
-  [/^#elections\/([^?]+)\?.*\bas=group.*/, "#locks?q=$1/"],
-  [/^#elections\b/, "#locks"],
-  [/^#config\/_staged\/([^?]*\/)?(\?(?!.*\bas=key).*)?$/, "#review/$1"],
-  [/^#config\/_staged\//, "#config/"],
-];
-
 const hash = signal(location.hash);
 /**
  * Whether the URL has changed, but the view stays until the user decides about its unsaved edits.
@@ -61,9 +49,8 @@ type Parameters = Readonly<Record<string, string>>;
 
 /** The current view, its selected item and its parameters: `#view/item?name=value`. */
 export const currentUrl = computed((): ParsedUrl => {
-  const move = moved.find(([old]) => old.test(hash.value));
-  const current = move === undefined ? hash.value : hash.value.replace(...move);
-  const [, name = "", what = "", query = ""] = /^#([a-z]*)\/?([^?]*)\??(.*)$/.exec(current) ?? [];
+  const [, name = "", what = "", query = ""] =
+    /^#([a-z]*)\/?([^?]*)\??(.*)$/.exec(hash.value) ?? [];
   const view = views.find((known) => known === name) ?? "home";
   return { view, what: decoded(what), parameters: new URLSearchParams(query) };
 });

@@ -124,10 +124,7 @@ function oneSessionPerConnection(
   };
 }
 
-/**
- * Authenticates a socket by `auth.token`, or else by the `Authorization` header, which is all that
- * the first SDK can send.
- */
+/** Authenticates a socket by `auth.token`, or else by the `Authorization` header. */
 async function authenticateSocket(
   socket: Socket,
   context: WatchContext,

@@ -16,7 +16,7 @@ export type WatchStreamOptions = {
   readonly snapshot: WatchSnapshot | null;
   /** Whether the client can reassemble a revision from several messages. */
   readonly takesFragments: boolean;
-  /** Whether its messages carry `seq`, which the first release's clients require. */
+  /** Whether its messages carry `seq`. */
   readonly isNumbered: boolean;
   readonly writer: SocketWriter;
   /** The number of watches on the socket. */

@@ -24,12 +24,7 @@ function range(spec: OptionSpec): string {
 function row(spec: OptionSpec): readonly string[] {
   const shown =
     spec.kind === "integer" && spec.unit === "bytes" ? bytes(spec.default) : code(spec.default);
-  return [
-    code((spec.preferred ?? spec).env),
-    spec.default === "" ? "" : shown,
-    range(spec),
-    spec.description,
-  ];
+  return [code(spec.env), spec.default === "" ? "" : shown, range(spec), spec.description];
 }
 
 export const settingsPage: string = `# Settings
@@ -48,8 +43,6 @@ An invalid or unknown setting stops the start with [exit code](exit-codes.md) 2,
 ## Node settings
 
 ${table(["Variable", "Default", "Values", "Description"], specs.map(row))}
-
-Some settings also have a [deprecated name](deprecated.md#settings).
 
 ## CLI variables
 

@@ -61,7 +61,7 @@ export type KeyholdClient = {
    *
    * Schedules stop, and a running job may finish. If it is still running with a third of the time
    * left, or five seconds if that is less, its signal aborts, and another replica takes the tick
-   * over. A run of `locks.once` without `rerun` may finish too.
+   * over.
    *
    * Other work must stop: `hold.signal` aborts with the reason `closed`, waits and watches end, and
    * new locks are refused. For watches, and for calls that began while a job was running, that

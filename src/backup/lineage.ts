@@ -9,7 +9,7 @@
 //     keyhold-store-ID-owns-NUMBER-not-OLD    the same, and that replaced OLD
 //
 // No file is ever changed, so they need no conditional writes, and suit a bucket with a retention
-// policy. Release 0.4.0 ignores the `at` and `owns` files.
+// policy.
 
 export type StoreOrigin = {
   readonly storeId: string;

@@ -81,7 +81,7 @@ export function createReplacementCheck(
   });
 }
 
-/** Without `hasServed`, a rolling upgrade from 0.4.0 counts like any other rolling restart. */
+/** A file of 0.4.0 has no `hasServed`. Its store has served unless it was replaced. */
 export function verdictIn(stored: Stored): Verdict {
   return { ...noVerdict, hasServed: stored.replacedBy === null, ...stored };
 }

@@ -3,8 +3,7 @@ import type { SnapshotHead, SnapshotLine } from "../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../machine/versions.ts";
 import { decryptStream, streamMagic, UndecryptableStream } from "../security/encrypted-stream.ts";
 import { type Keyring, keyIdIn } from "../security/encryption.ts";
-import { laterReleaseTable, newerReleaseTable } from "../wire/snapshot-lines.ts";
-import { rowFormat } from "./snapshot-writer.ts";
+import { tablesFormat } from "../storage/rows.ts";
 
 /** An invalid snapshot. The message continues a sentence whose subject is the snapshot. */
 export class InvalidSnapshot extends Error {
@@ -45,6 +44,12 @@ export type SnapshotReader = {
   end(): Contents;
 };
 
+/**
+ * Nodes up to 1.3.0 adapted a file to the CLI that saved it. Such a file has a row in one of these
+ * tables, and its true versions in `actual` or `actualClusterVersion`.
+ */
+const markerTables = ["of a newer release", "of a later release"];
+
 /** With `isCopy`, it accepts a snapshot that only a newer release can restore. */
 export function readSnapshot({ isCopy = false } = {}): SnapshotReader {
   const hash = createHash("sha256");
@@ -64,8 +69,7 @@ export function readSnapshot({ isCopy = false } = {}): SnapshotReader {
     hash.update(bytes);
     lines += 1;
     if (line.kind === "keyhold" && !isCopy) checkRestorable(line);
-    if (line.kind === "row" && [newerReleaseTable, laterReleaseTable].includes(line.table))
-      return undefined;
+    if (line.kind === "row" && markerTables.includes(line.table)) return undefined;
     contents = withLine(contents, line);
     return line;
   };
@@ -208,7 +212,7 @@ function parseLine(bytes: Uint8Array, before: number): SnapshotLine {
 }
 
 function checkRestorable(head: SnapshotHead): void {
-  if (head.clusterVersion > clusterVersionSupported || (head.rowFormat ?? 0) > rowFormat)
+  if (head.clusterVersion > clusterVersionSupported || (head.rowFormat ?? 0) > tablesFormat)
     throw new InvalidSnapshot(
       `was saved by a newer release, at cluster version ${head.clusterVersion}: upgrade Keyhold`,
     );

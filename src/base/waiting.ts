@@ -32,8 +32,7 @@ export type WaitReason =
 export type Wait = {
   readonly reason: WaitReason;
   /**
-   * For an operator: the first sentence says what the node waits for, and the rest is advice. The
-   * CLI of 0.4.0 matches the phrases in `doctor/earlier-releases.ts`, so keep those.
+   * For an operator: the first sentence says what the node waits for, and the rest is advice.
    */
   readonly detail: string;
   /** With `empty_beside_backups`, the backup that the node would restore. */

@@ -24,7 +24,7 @@ const survivorPattern = /\.([0-9a-f]{16})\.([0-9a-z]+)\.([0-9a-z]+)-restoring$/;
 
 /**
  * After 12 random digits, it fits into the 64 characters of an instance id. It ends with the
- * restoring mark, so that an empty founder of an earlier release starts as a learner too.
+ * restoring mark, so that an empty founder starts as a learner.
  */
 export function survivorMark({ storeId, term, index }: SurvivingLog): string {
   return `.${storeId}.${term.toString(36)}.${index.toString(36)}${restoringMark}`;

@@ -47,7 +47,7 @@ async function program(args: readonly string[]): Promise<Command> {
     const command = root.command(name).aliases(aliases).description(summary).helpGroup(group);
     if ([name, ...aliases].includes(wanted)) (await load())(command, subcommands);
   }
-  // Commander's own `help` would otherwise get a heading after the deprecated commands.
+  // Commander's own `help` would otherwise get a heading of its own.
   root.commandsGroup(setupGroup).helpCommand(true);
   // An unknown flag is a usage error. Commander would exit with 1, after which a supervisor would
   // restart the process.

@@ -5,7 +5,7 @@ export type Subcommand = {
   readonly aliases?: readonly string[];
   readonly summary: string;
   /** The heading in the help, which starts with the tier. */
-  readonly group: `${"Core" | "Optional" | "Deprecated"}:${string}`;
+  readonly group: `${"Core" | "Optional"}:${string}`;
   /**
    * Resolves with the function that adds the arguments, flags, examples and action to `command`.
    */

@@ -707,8 +707,6 @@ export type CommandError =
   | { readonly kind: "keysMoved"; readonly keys: readonly string[]; readonly count: number }
   /** Another principal proposed the change to `key`. */
   | { readonly kind: "notProposer"; readonly key: string }
-  /** The change to `key` can be approved only with the rest of change request `id`. */
-  | { readonly kind: "partOfRequest"; readonly key: string; readonly id: Revision }
   | { readonly kind: "roleNotFound"; readonly role: string }
   | { readonly kind: "principalNotFound"; readonly principal: string }
   | { readonly kind: "tokenNotFound"; readonly tokenId: string }

@@ -11,8 +11,8 @@ import { clientConnections, openFilesMax } from "./open-files.ts";
  * The allowed `Host` values. For a wildcard listener, the API allows each connection's local
  * address, and never `0.0.0.0` itself.
  */
-export function hostNamesOf({ apiHost, apiHosts, apiPort }: NodeSettings): readonly string[] {
-  const named = apiHosts === "" ? [] : apiHosts.split(",").map((name) => name.trim());
+export function hostNamesOf({ apiHost, allowedHosts, apiPort }: NodeSettings): readonly string[] {
+  const named = allowedHosts === "" ? [] : allowedHosts.split(",").map((name) => name.trim());
   return apiHost === "0.0.0.0" || apiHost === "::"
     ? named
     : [`${urlHost(apiHost)}:${apiPort}`, ...named];
@@ -40,8 +40,8 @@ export function apiLimits(settings: NodeSettings, logger: Logger): ApiLimits {
     addressConnectionsPercent: settings.addressConnectionsPercent,
     shedding: { ...defaultApiLimits.shedding, backlogMax: settings.backlogMax },
     requestTimeoutMs: settings.requestTimeoutMs,
-    acquireHoldMsMax: settings.acquireHoldMsMax,
-    valueBytesMax: settings.bodyBytesMax,
+    longPollMsMax: settings.longPollMsMax,
+    valueBytesMax: settings.valueBytesMax,
     principals: {
       requestsPerSecond: settings.principalRequestsPerSecond,
       bytesPerSecond: settings.principalBytesPerSecond,

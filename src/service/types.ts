@@ -93,7 +93,6 @@ export type MembershipError =
   | { readonly kind: "badAddress"; readonly field: keyof MemberAddress; readonly why: string }
   /** The member does not respond at the peer URL that it is to get. */
   | { readonly kind: "memberUnreachable"; readonly peerUrl: string; readonly why: string }
-  | Extract<ServiceError, { readonly kind: "upgradeInProgress" }>
   /**
    * The learner has not published its instance ID. If it voted and then lost its data directory, no
    * node would notice.

@@ -51,8 +51,8 @@ export function writePeersFile(
 }
 
 /**
- * The file's field names belong to its format, which all releases share. Only release 0.1 reads
- * `vouched`, and it takes a file without that field for damaged.
+ * The file's field names belong to its format, which all releases share. `vouched` has no meaning,
+ * but 1.3.0 takes a file without it for damaged.
  */
 function storedForm(record: PeerRecord): object {
   const {
@@ -78,12 +78,12 @@ function parse(body: unknown): ReturnType<typeof readPeersFile> {
 
 function recordOf(value: unknown): PeerRecord | undefined {
   if (typeof value !== "object" || value === null) return undefined;
-  const { instanceId, start, runId, ancestors, forgotten, vouched } = value as Readonly<
+  const { instanceId, start, runId, ancestors, forgotten } = value as Readonly<
     Record<string, unknown>
   >;
   if (typeof instanceId !== "string" || typeof runId !== "string" || !isTexts(ancestors))
     return undefined;
-  if (!isNumber(start) || !isNumber(forgotten) || typeof vouched !== "boolean") return undefined;
+  if (!isNumber(start) || !isNumber(forgotten)) return undefined;
   return { instanceId, incarnationNumber: start, incarnationId: runId, ancestors, forgotten };
 }
 

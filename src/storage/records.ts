@@ -20,8 +20,7 @@ export type Identity = {
 
 /**
  * The storage format of the log, its commands included. Raise it when earlier releases cannot read
- * a new one. The format of the tables follows the cluster version (`tablesFormatOf`), and that
- * version is what stops an earlier release.
+ * a new one. The tables have a format of their own (`rows.ts`).
  */
 export const formatVersion = 9;
 /**

@@ -89,14 +89,14 @@ export class ChunkRoute {
 
   async #serve(
     call: Parameters<ChunkRoute["take"]>[0],
-    { bytes, wantsProgress, ...header }: AnnouncedChunk,
+    { bytes, ...header }: AnnouncedChunk,
   ): Promise<void> {
     const { request, response, sender } = call;
     const { silenceMsMax, onProgress } = this.#options;
     // The sender may disconnect at any time, and will then retry.
     response.on("error", () => undefined);
     const chunk = await readChunk(request, { bytes, silenceMsMax }, () => {
-      if (wantsProgress) response.writeProcessing();
+      response.writeProcessing();
       onProgress?.(header);
     });
     if (chunk === undefined || this.#closed) {

@@ -44,7 +44,7 @@ export function encodeReport(incarnations: ReadonlyMap<NodeId, Incarnation>): Bu
   const writer = createWriter(frameHeaderBytes + bytes);
   writer.offset = frameHeaderBytes;
   putByte(writer, reportKind);
-  // Release 0.1 reads this byte as approval of its start; see `approvalHeaders`.
+  // Unused, but part of the layout.
   putByte(writer, 1);
   putInteger(writer, reported.length);
   for (const [

@@ -78,8 +78,6 @@ const header = {
   id: "keyhold-run",
   ancestors: "keyhold-ancestors",
   forgotten: "keyhold-forgotten",
-  remembers: "keyhold-remembers",
-  quorum: "keyhold-quorum",
 } as const;
 /**
  * More than a data directory keeps. At 36 characters each they fit well within the header limit.
@@ -103,16 +101,6 @@ export function incarnationHeaders({
     [header.ancestors]: ancestors.join(),
     [header.forgotten]: String(forgotten),
   };
-}
-
-/**
- * Headers for the response that accepts a stream. Only release 0.1 reads them: its nodes send no
- * Raft message until a quorum of peers has approved their start, and they adopt the quorum of the
- * peer with the highest commit index. These values say that the approval of `nodeId` alone is
- * enough, so such a node can restart during a rolling upgrade.
- */
-export function approvalHeaders(nodeId: NodeId): Record<string, string> {
-  return { [header.remembers]: "yes", [header.quorum]: `1 at 999999999999999 of ${nodeId}` };
 }
 
 /** Returns undefined if a header is missing or invalid. */

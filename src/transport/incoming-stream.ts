@@ -61,14 +61,12 @@ export class IncomingStream {
   #activeIntervals = 0;
   /** The intervals until the next keepalive byte is due, and between two of them. */
   #keepaliveDueIn = 0;
-  readonly #keepaliveIntervals: number;
   #closed = false;
 
   private constructor(options: IncomingOptions) {
     this.#options = options;
     this.#route = routeOf({ from: options.sender, to: options.receiver });
     this.#silence = new SilenceTimer(options.peerTimeoutMs, options.request.headers);
-    this.#keepaliveIntervals = this.#silence.isAgreed ? 2 : 1;
   }
 
   /** Accepts the stream. The sender may send from now on. */
@@ -206,7 +204,7 @@ export class IncomingStream {
 
   /** One byte shows that this node is reading. */
   #sendKeepalive(): void {
-    this.#keepaliveDueIn = this.#keepaliveIntervals;
+    this.#keepaliveDueIn = 2;
     const { response } = this.#options;
     if (response.writableLength > unreadBytesMax) this.#end("peer does not read responses");
     else response.write(keepaliveByte);

@@ -1,16 +1,12 @@
 /**
  * Keepalives. After an interval without a frame the sender of a stream sends a ping. The receiver
- * responds to data with one byte in every second interval, or in each if the sender has not stated
- * its timeout. A side that receives nothing for 1.25 peer timeouts closes the stream, so the other
- * may pause for a whole timeout.
+ * responds to data with one byte in every second interval. A side that receives nothing for 1.25
+ * peer timeouts closes the stream, so the other may pause for a whole timeout.
  */
 import type { IncomingHttpHeaders } from "node:http";
 import { stallMsMax } from "../raft/liveness.ts";
 
-/**
- * Keepalive intervals in one peer timeout. Release 0.1 expects a keepalive within its own short
- * timeout, whatever this node's is.
- */
+/** Keepalive intervals in one peer timeout. */
 export const intervalsPerTimeout = 8;
 
 /** The keepalive interval. */
@@ -31,8 +27,6 @@ export function keepaliveHeaders(peerTimeoutMs: number): Record<string, string> 
  * disconnected for it.
  */
 export class SilenceTimer {
-  /** Whether the peer has stated its timeout, and so waits at least as long as this node. */
-  readonly isAgreed: boolean;
   readonly #limit: number;
   readonly #excusedMax: number;
   #silent = 0;
@@ -45,7 +39,6 @@ export class SilenceTimer {
   constructor(peerTimeoutMs: number, peerHeaders: IncomingHttpHeaders = {}) {
     const text = peerHeaders[timeoutHeader];
     const statedMs = typeof text === "string" && /^[1-9][0-9]{0,5}$/.test(text) ? Number(text) : 0;
-    this.isAgreed = statedMs > 0;
     this.#limit = 1.25 * intervalsPerTimeout * Math.max(1, statedMs / peerTimeoutMs);
     this.#excusedMax = stallMsMax / keepaliveMs(peerTimeoutMs);
   }

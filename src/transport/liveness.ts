@@ -1,13 +1,3 @@
-/**
- * Keeps a blocked main thread from looking like a dead node. A worker thread holds one connection
- * of its own to each peer. While the main thread makes no progress, and for at most `stallMsMax`,
- * the worker sends one byte on each of them every keepalive interval. `raft/liveness.ts` says what
- * a receiver may do with such a signal.
- *
- * The receiver needs no worker. While its own main thread is blocked its timers stand still, and it
- * reads the signals when it wakes up.
- */
-import type { IncomingHttpHeaders } from "node:http";
 import { Worker } from "node:worker_threads";
 import { messageOf } from "../base/assert.ts";
 import { stallMsMax } from "../raft/liveness.ts";
@@ -28,15 +18,8 @@ import { challengePath } from "./peer-request.ts";
 
 export const livenessPath = "/raft/v1/liveness";
 
-/**
- * Sent with the response that accepts a Raft stream. Release 0.1 does not send it, and gets no
- * liveness connection.
- */
+/** Sent with the response that accepts a Raft stream. Without it, 1.3.0 opens no liveness connection. */
 export const livenessHeaders = { "keyhold-liveness": "1" } as const;
-
-export function acceptsLiveness(headers: IncomingHttpHeaders): boolean {
-  return headers["keyhold-liveness"] === "1";
-}
 
 export type LivenessEvent =
   | { readonly kind: "livenessOpened"; readonly peer: NodeId }

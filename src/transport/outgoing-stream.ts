@@ -25,7 +25,6 @@ import {
 } from "./handshake.ts";
 import type { PeerDecision, PeerIncarnation } from "./incarnation.ts";
 import { intervalsPerTimeout, keepaliveHeaders, SilenceTimer } from "./keepalive.ts";
-import { acceptsLiveness } from "./liveness.ts";
 import { accessTo, agentTo } from "./peer-connection.ts";
 import {
   authenticationError,
@@ -48,7 +47,7 @@ export type OutgoingOptions = {
   /** Queued frames are lost, or may be. Never called from within `send`. */
   readonly onBroken: () => void;
   /** The peer has accepted the stream. */
-  readonly onOpened: (peer: { readonly url: string; readonly acceptsLiveness: boolean }) => void;
+  readonly onOpened: (url: string) => void;
   /** This node's peer URL, once it is known. */
   readonly ownUrl: () => string | null;
   /**
@@ -397,10 +396,7 @@ export class OutgoingStream {
     this.#hasFailed = false;
     attempt.silence = new SilenceTimer(this.#options.peerTimeoutMs, response.headers);
     this.#lastError = null;
-    this.#options.onOpened({
-      url: this.#currentUrl,
-      acceptsLiveness: acceptsLiveness(response.headers),
-    });
+    this.#options.onOpened(this.#currentUrl);
   }
 
   #onRejected(

@@ -4,7 +4,7 @@
  *
  * A sender cannot see how far a chunk has travelled, because socket buffers take it at once. So while
  * its bytes keep arriving, the receiver sends an interim response (102 Processing) about once a
- * second. It does so only on request, because releases up to 1.2.0 reject interim responses.
+ * second.
  */
 
 import type { IncomingHttpHeaders } from "node:http";
@@ -40,7 +40,6 @@ export type ChunkHeader = {
 /** A chunk whose body has not been read yet. */
 export type AnnouncedChunk = ChunkHeader & {
   readonly bytes: number;
-  readonly wantsProgress: boolean;
 };
 
 /** The receiver requests the next chunk, or rejects the transfer. */
@@ -56,7 +55,7 @@ const header = {
   length: "content-length",
 } as const;
 
-/** Asks for interim responses. A receiver that does not know the header ignores it. */
+/** A receiver of 1.3.0 sends interim responses only on request. */
 export const progressHeaders = { [header.progress]: "1" };
 
 export function chunkHeaders(
@@ -107,7 +106,6 @@ export function parseChunkHeaders(headers: IncomingHttpHeaders): Result<Announce
     term: toTerm(term),
     sequence,
     bytes,
-    wantsProgress: headers[header.progress] === "1",
   });
 }
 

@@ -4,11 +4,6 @@ import type { SnapshotKey, SnapshotLine } from "../../openapi/generated/types.ts
 import type { ConfigEntry, NodeStatus, SnapshotPage } from "../service/service.ts";
 import { isoTime, leaseShape, lockShape } from "./shapes.ts";
 
-/** No release has this table. A row in it makes 0.2.0 and 0.3.0 reject the snapshot. */
-export const newerReleaseTable = "of a newer release";
-/** The same for 0.4.0, which skips the rows of `newerReleaseTable`. */
-export const laterReleaseTable = "of a later release";
-
 /** `revision` applies to all later lines. */
 export function headLine(
   status: Pick<NodeStatus, "storeId" | "clusterId" | "clusterVersion" | "migratedRevision"> & {

@@ -3,7 +3,7 @@
  */
 
 import { Command, InvalidArgumentError, Option } from "commander";
-import { releases } from "../upgrade/releases.ts";
+import { lastRelease } from "../upgrade/releases.ts";
 import { runBalancer } from "./balancer.ts";
 import { cleanUpNames, runCleanUps, shapeNames } from "./clean-ups.ts";
 import { runClients } from "./clients/clients.ts";
@@ -111,9 +111,7 @@ bench
   .description(
     "how often HAProxy takes nodes out of service in a surge, on a slow network and through a leader kill, beside a release",
   )
-  .addOption(
-    new Option("--against <commit>", "the release").choices(releases).default(releases.at(-1)),
-  )
+  .option("--against <commit>", "the release", lastRelease.commit)
   .option("--clients <count>", "concurrent requests in the surge", count, 2_000)
   .option("--seconds <count>", "length of each run", count, 12)
   .option("--rounds <count>", "runs of each trouble on each build; all are printed", count, 2)
@@ -238,12 +236,8 @@ bench
   .description(
     "the same programs on a release and on the working tree, in turn; exits with 1 if the working tree is clearly worse; about ten minutes",
   )
-  .addOption(
-    new Option("--against <commit>", "the release").choices(releases).default(releases.at(-1)),
-  )
-  .addOption(
-    new Option("--candidate <commit>", "a release in place of the working tree").choices(releases),
-  )
+  .option("--against <commit>", "the release", lastRelease.commit)
+  .option("--candidate <commit>", "a release in place of the working tree")
   .option("--only <part...>", "programs whose name has one of these parts, such as put- or pause")
   .option("--applications <count>", "the first load of the pause and of the kill", count, 600)
   .option("--rate <count>", "the first load of the surge, in requests a second", count, 1_500)
@@ -264,8 +258,8 @@ bench
   )
   .option("--large <count>", "values of 1 MB", count, 80)
   .option("--small <count>", "values of 100 bytes", count, 5_000)
-  .addOption(new Option("--against <commit>", "also measure this release").choices(releases))
-  .addOption(new Option("--cli <commit>", "use this release's CLI").choices(releases))
+  .option("--against <commit>", "also measure this release")
+  .option("--cli <commit>", "use this release's CLI")
   .action(runCleanUps);
 
 bench

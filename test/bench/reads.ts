@@ -6,9 +6,9 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { projectRoot } from "../kit/project-root.ts";
 import { SlowNetwork } from "../kit/slow-network.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { projectRoot } from "../kit/project-root.ts";
 import { markdownOf } from "./clients/report.ts";
 import { buildOf } from "./clients/sides.ts";
 import { closedLoop, percentile } from "./closed-loop.ts";

@@ -4,9 +4,8 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { at } from "../../src/base/assert.ts";
 import { projectRoot } from "../kit/project-root.ts";
-import { builtRelease, releases } from "../upgrade/releases.ts";
+import { builtRelease } from "../upgrade/releases.ts";
 import type { Plan } from "./campaign-process.ts";
 import { checkHistory, formatReport } from "./checks/report.ts";
 import { faults } from "./faults.ts";
@@ -46,7 +45,7 @@ async function runCampaign(): Promise<string> {
       refuse(`${program} is missing. Install iproute2, nftables, util-linux and a C compiler.`);
   }
 
-  const releaseMain = builtRelease(at(releases, releases.length - 1)).main;
+  const releaseMain = builtRelease().main;
   const runs = join(projectRoot(), "dist/chaos");
   mkdirSync(runs, { recursive: true });
   const directory = mkdtempSync(join(runs, `seed-${seed}-`));

@@ -59,7 +59,7 @@ beforeAll(async () => {
   writeFileSync(join(dataDir, "jwks.json"), provider.jwks);
   const environment = {
     KEYHOLD_AUTH: "required",
-    KEYHOLD_ETCD_FACE: "true",
+    KEYHOLD_ETCD_API: "true",
     KEYHOLD_LOG_LEVEL: "trace",
     KEYHOLD_JWT_ISSUER: rules.issuer,
     KEYHOLD_JWT_AUDIENCE: rules.audience,

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { TestCluster } from "../kit/test-cluster.ts";
 import { projectRoot } from "../kit/project-root.ts";
+import { TestCluster } from "../kit/test-cluster.ts";
 import { until } from "../kit/until.ts";
 import { call } from "./rest.ts";
 

@@ -28,13 +28,13 @@ function put(
 }
 
 function propose(key: string, value: unknown, comment: string): Action {
-  return ({ config }) => done(config.staged.put(key, value, { comment }));
+  return ({ config }) => done(config.requests.propose([{ key, value }], { comment }));
 }
 
 function approve(key: string): Action {
-  return async ({ config }) => {
-    const { modRevision } = await done(config.get(`_staged/${key}`));
-    await done(config.staged.approve(key, { revision: modRevision }));
+  return async ({ config: { requests } }) => {
+    for (const request of (await done(requests.list({ prefix: key }))).items)
+      await done(requests.approve(request));
   };
 }
 
@@ -260,7 +260,12 @@ const steps: readonly Step[] = [
   [
     "1h47",
     "payments-team",
-    ({ config }) => done(config.staged.delete("prod/payments/fax-receipts", { comment: "Unused" })),
+    ({ config }) =>
+      done(
+        config.requests.propose([{ key: "prod/payments/fax-receipts", delete: true }], {
+          comment: "Unused",
+        }),
+      ),
   ],
   [
     "1h23",

@@ -27,13 +27,16 @@ test("history spans the past day, and new writes get the real time", async () =>
 
 test("release-manager can approve a change that payments-team proposed", async () => {
   const { config } = demo.clients["release-manager"];
-  const { items } = unwrap(await config.staged.list());
-  expect(items.map(({ key, author }) => `${author} ${key}`)).toEqual([
+  const { items } = unwrap(await config.requests.list());
+  expect(
+    items.flatMap(({ proposer, changes }) => changes.map(({ key }) => `${proposer} ${key}`)).sort(),
+  ).toEqual([
     "payments-team prod/payments/currencies",
     "payments-team prod/payments/db/pool",
     "payments-team prod/payments/fax-receipts",
   ]);
-  unwrap(await config.staged.approve(items[0].key, { revision: items[0].modRevision }));
+  const request = items.find(({ changes }) => changes[0].key.endsWith("currencies"));
+  unwrap(await config.requests.approve(request));
   expect(unwrap(await config.get("prod/payments/currencies")).value).toContain("CHF");
 });
 

@@ -174,7 +174,7 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
         insecure: false,
         apiHost: "0.0.0.0",
         peerHost: "::",
-        etcdFace: true,
+        etcdApi: true,
         logBytesMax: 1_073_741_824,
         mapBytesMax: 24 * 2 ** 30,
         backupTo: "s3://backups/keyhold",

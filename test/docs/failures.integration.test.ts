@@ -104,11 +104,9 @@ test("every example whose write under a lock is denied reports that, and records
   // Each has its own node, because several use the same lock.
   const placed = writers.map(async (example) => {
     const api = await startGuarded();
-    const [, job = "none"] = /\.once\("([^"]+)"/.exec(example.code) ?? [];
     const token = await api.principal([
       { kind: "lock", verbs: ["read", "acquire"], prefix: "" },
       { kind: "config", verbs: ["read"], prefix: "" },
-      { kind: "config", verbs: ["write"], prefix: `${job}/last-run` },
     ]);
     return { ...example, options: { token }, ...(await tap(api.on.url)) };
   });
@@ -118,10 +116,9 @@ test("every example whose write under a lock is denied reports that, and records
     const open = runs.filter((run) => !denial.test(run.wire.received) || !hasReported(run));
     expect(placesOf(open)).toEqual([]);
     for (const { place, code, url, options } of runs) {
-      if (!/\.once\(|\.jobs\./.test(code)) continue;
+      if (!code.includes(".jobs.")) continue;
       const headers = { authorization: `Bearer ${options.token}` };
-      const path = code.includes(".once(") ? "config" : "jobs";
-      const records = await (await fetch(`${url}/v1/${path}`, { headers })).text();
+      const records = await (await fetch(`${url}/v1/jobs`, { headers })).text();
       expect(records, place).toMatch(/"failed"|"failing"/);
     }
   });

@@ -1,10 +1,7 @@
-/** Checks that the pages and the CLI's help agree on what is core, optional and deprecated. */
+/** Checks that the pages and the CLI's help agree on what is core and what is optional. */
 import { expect, test } from "vitest";
 import { subcommands } from "../../src/cli/subcommands.ts";
-import { options } from "../../src/settings/options.ts";
-import { allPages, readPage } from "./pages.ts";
-
-const earlierSettings = Object.values(options).filter((spec) => "preferred" in spec);
+import { readPage } from "./pages.ts";
 
 /** The first column of the table under a tier's heading, without links. */
 function featuresOf(page: string, tier: string): readonly string[] {
@@ -29,20 +26,8 @@ test.each(["Core", "Optional"])("every page lists the same features as %s", (tie
   expect(features.filter((name) => inSdk.includes(name))).toEqual(inSdk);
 });
 
-test("the help lists the core, then the optional commands, then the deprecated ones", () => {
+test("the help lists the core, and then the optional commands", () => {
   const tiers = subcommands.map(({ group }) => group.split(":")[0]);
   const runs = tiers.filter((tier, at) => tier !== tiers[at - 1]);
-  expect(runs).toEqual(["Core", "Optional", "Deprecated"]);
-});
-
-test("the page of deprecated forms has every earlier name of a setting", () => {
-  expect(readPage("docs/reference/deprecated.md").match(/^\| `KEYHOLD_.*/gm)).toEqual(
-    earlierSettings.map(({ env, preferred }) => `| \`${env}\` | \`${preferred.env}\` |`),
-  );
-});
-
-test("no guide teaches a deprecated form", () => {
-  const forms = /locks\.once|lock run.* --(every|tick)|config\.staged|keyhold staged|v1\/approve/;
-  const guides = allPages().filter((page) => /^docs\/(guides|getting-started|concepts)/.test(page));
-  expect(guides.filter((page) => forms.test(readPage(page)))).toEqual([]);
+  expect(runs).toEqual(["Core", "Optional"]);
 });

@@ -323,7 +323,7 @@ describe("a packed row of format 10 has its frozen bytes", () => {
   };
   test.each(Object.entries(packed))("%s", (table, row) => {
     const frozen = frozenStorage[`packed ${table}`];
-    expectFrozen(encodeRow(table, row, 10), frozen, "add a storage format (storage/rows.ts)");
+    expectFrozen(encodeRow(table, row), frozen, "add a storage format (storage/rows.ts)");
     expect(decodeRow(table, Uint8Array.from(bytesOf(frozen)))).toEqual(row);
   });
 
@@ -331,7 +331,7 @@ describe("a packed row of format 10 has its frozen bytes", () => {
     const version = { ...config, metadata: { review: { proposer: "a" } as never } };
     const review = [9, 6, 8, ...Buffer.from("proposer"), 6, 1, 97, 0];
     const bytes = [...bytesOf(frozenStorage["packed config"]), 1, 1, ...review];
-    expect([...encodeRow("config", version, 11)]).toEqual(bytes);
+    expect([...encodeRow("config", version)]).toEqual(bytes);
     expect(decodeRow("config", Uint8Array.from(bytes))).toEqual(version);
   });
 
@@ -342,14 +342,10 @@ describe("a packed row of format 10 has its frozen bytes", () => {
     expect([...packer.take()]).toEqual(words.map((_, position) => 16 + position));
   });
 
-  test.each(["changes", "requests"])(
-    "a row of %s converts to and from the bytes of format 9",
-    (table) => {
-      const body = Uint8Array.from(bytesOf(frozenStorage[`row ${table}`]).subarray(4));
-      expect(decodeRow(table, body)).toEqual(packed[table]);
-      expect(Uint8Array.from(encodeRow(table, packed[table], 9))).toEqual(body);
-    },
-  );
+  test.each(["changes", "requests"])("a row of %s is read from the bytes of format 9", (table) => {
+    const body = Uint8Array.from(bytesOf(frozenStorage[`row ${table}`]).subarray(4));
+    expect(decodeRow(table, body)).toEqual(packed[table]);
+  });
 });
 
 describe("a chunk of a snapshot has its frozen bytes", () => {

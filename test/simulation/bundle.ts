@@ -14,28 +14,24 @@ export type Replaced = ReadonlyMap<string, string>;
 export const noneReplaced: Replaced = new Map();
 
 const root = join(import.meta.dirname, "../..");
-/** The bundles that this process has built. */
-const scripts = new Map<Replaced, Promise<string>>();
-// One listener for all bundles, because mutation tests build dozens.
-process.on("exit", () => {
-  for (let number = 0; number < scripts.size; number++) rmSync(pathOf(number), { force: true });
-});
+let built = 0;
 
-/**
- * Returns the path of a bundle of `test/simulation/main.ts` with `replaced`. The bundle is built on
- * the first call for each map.
- */
-export function simulatorScript(replaced: Replaced): Promise<string> {
-  const made = scripts.get(replaced) ?? makeScript(pathOf(scripts.size), replaced);
-  scripts.set(replaced, made);
-  return made;
+/** Bundles `test/simulation/main.ts` with `replaced`, and removes the bundle after `use`. */
+export async function withSimulatorScript<Result>(
+  replaced: Replaced,
+  use: (script: string) => Promise<Result>,
+): Promise<Result> {
+  // The bundle is next to `main.ts`, so that relative paths resolve.
+  const script = join(root, `test/simulation/.simulator-${process.pid}-${built++}.mjs`);
+  try {
+    await makeScript(script, replaced);
+    return await use(script);
+  } finally {
+    rmSync(script, { force: true });
+  }
 }
 
-/** The bundle is next to `main.ts`, so that relative paths resolve. */
-const pathOf = (number: number) =>
-  join(root, `test/simulation/.simulator-${process.pid}-${number}.mjs`);
-
-async function makeScript(script: string, replaced: Replaced): Promise<string> {
+async function makeScript(script: string, replaced: Replaced): Promise<void> {
   const replace: Plugin = {
     name: "replace",
     setup: ({ onLoad }) =>
@@ -55,5 +51,4 @@ async function makeScript(script: string, replaced: Replaced): Promise<string> {
     plugins: [replace],
     logLevel: "silent",
   });
-  return script;
 }

@@ -12,7 +12,7 @@ import { simApiLimits } from "./world/sim-api.ts";
 
 /** Three nodes. `near` is a follower, and `far` the leader. */
 async function start({ longPollMsMax = 60_000 } = {}) {
-  const apiLimits = { ...simApiLimits, acquireHoldMsMax: longPollMsMax };
+  const apiLimits = { ...simApiLimits, longPollMsMax: longPollMsMax };
   const { cluster, runUntil } = scripted(3, 0, { tickMs: 100, electionTicks: 10, apiLimits });
   const { scheduler, nodes } = cluster;
   const until = async (isDone, forMs = 20_000) => {

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { earlierReleaseBlocker } from "../../src/service/cluster/instances.ts";
 import { selfManaged } from "./autopilot-run.ts";
 import { addressOf } from "./faults/operators.ts";
 import { scripted } from "./scripted.ts";
@@ -141,17 +140,4 @@ test("a member that missed the end of a requirement still helps to elect a leade
   restart("n1", {});
   restart("n2", auth);
   expect(await runUntil(() => cluster.leader() !== null, 30)).toBe(true);
-});
-
-test("protections are recorded, and earlier releases kept out, only from cluster version 8 on", async () => {
-  const { node, runUntil } = scripted(3, 0, { protections: both, versions: [7, 7, 8] });
-  const recorded = () => node(2).process.service.inside.tables.get("nodes", "n2")?.protections;
-  await runUntil(() => false);
-  expect(statusOf(node(2)).clusterVersion).toBe(7);
-  expect([recorded(), earlierReleaseBlocker(statusOf(node(2)))]).toEqual([undefined, undefined]);
-
-  for (const index of [0, 1]) node(index).upgrade({ version: 8, downMs: 10 });
-  await runUntil(() => recorded() !== undefined, 60_000);
-  expect(recorded()).toEqual(["encryption", "authentication"]);
-  expect(earlierReleaseBlocker(statusOf(node(2)))).toContain("upgrade the joining node");
 });

@@ -125,22 +125,11 @@ test("a leader that was paused for longer than a permit lasts does not count the
   expect(blockers).toEqual([undefined, expect.stringMatching(/would lose its quorum/)]);
 });
 
-test.each([
-  { first: "follower", earlier: "no node" },
-  { first: "leader", earlier: "no node" },
-  { first: "leader", earlier: "that node" },
-  { first: "follower", earlier: "the others" },
-  { first: "leader", earlier: "all nodes" },
-])(
-  "a $first that takes 20 s to stop counts as down until it has restarted, with 0.4.0 on $earlier",
-  async ({ first, earlier }) => {
-    const { set, leader, followers, outcomes, pass, runUntil, connect, okToStop } = await calm(3);
+test.each(["follower", "leader"])(
+  "a %s that takes 20 s to stop counts as down until it has restarted",
+  async (first) => {
+    const { leader, followers, outcomes, pass, runUntil, connect, okToStop } = await calm(3);
     const stopping = first === "leader" ? leader : followers[0];
-    for (const node of set.mounted)
-      node.release.reportsStopping = ![
-        "all nodes",
-        node === stopping ? "that node" : "the others",
-      ].includes(earlier);
     const ask = ({ id }) => void okToStop(id).then(({ kind }) => outcomes.push(kind));
     connect(stopping, 2100);
     ask(stopping);

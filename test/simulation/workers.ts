@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { addTotals, type BatchTotals, emptyTotals } from "./batch.ts";
-import { noneReplaced, type Replaced, simulatorScript } from "./bundle.ts";
+import { noneReplaced, type Replaced, withSimulatorScript } from "./bundle.ts";
 
 /**
  * A run creates much short-lived garbage. With this young generation, collection takes 5 % of the
@@ -33,24 +33,27 @@ export async function runWithWorkers(options: WorkerOptions): Promise<BatchTotal
     for (const part of newest.values()) addTotals(totals, part);
     return totals;
   };
-  const ends = Array.from({ length: options.workers }, (_, worker) =>
-    runWorker(options, worker, (totals) => {
-      newest.set(worker, totals);
-      options.progress(sum());
-    }),
+  await withSimulatorScript(options.replaced ?? noneReplaced, (script) =>
+    Promise.all(
+      Array.from({ length: options.workers }, (_, worker) =>
+        runWorker(script, options, worker, (totals) => {
+          newest.set(worker, totals);
+          options.progress(sum());
+        }),
+      ),
+    ),
   );
-  await Promise.all(ends);
   return sum();
 }
 
 async function runWorker(
+  script: string,
   options: WorkerOptions,
   worker: number,
   onTotals: (totals: BatchTotals) => void,
 ): Promise<void> {
-  const { replaced = noneReplaced, from, workers, timeoutMs } = options;
+  const { from, workers, timeoutMs } = options;
   const share = ["--from", String(from + worker), "--step", String(workers), "--report"];
-  const script = await simulatorScript(replaced);
   const child: ChildProcess = spawn(
     process.execPath,
     [`--max-semi-space-size=${semiSpaceMib}`, script, ...share, ...options.arguments],

@@ -156,7 +156,7 @@ export const coreModules: readonly Module[] = [
     path: "openapi/client",
     core: ["jobs"],
     tests: [
-      "test/openapi/client/{job*,once,own-stops,run-recorder,shared-connection}.*test.ts",
+      "test/openapi/client/{job*,own-stops,run-recorder,shared-connection}.*test.ts",
       "test/src/server/test-cluster.slow.test.ts",
       "test/simulation/programs/{deadlines,endings,one-shot-jobs,shutdown}.*test.ts",
     ],

@@ -3,8 +3,8 @@ import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { run } from "../deploy/install/project.ts";
-import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { projectRoot } from "../kit/project-root.ts";
+import { temporaryDirectory } from "../kit/temporary-directory.ts";
 
 /** A checkout without an installation, whose build makes a CLI that prints its arguments. */
 function freshCheckout() {

@@ -1,5 +1,5 @@
-/** Compares what this checkout offers to programs with what each release offered. */
-import { mkdtempSync, rmSync } from "node:fs";
+/** Compares what this checkout offers to programs with what the last release offered. */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -9,27 +9,55 @@ import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
 import { endAll, keyhold, startDev } from "../src/cli/command.ts";
 import { send } from "./fixture.ts";
-import { builtRelease, hasNewestClusterVersion, testedReleases } from "./releases.ts";
-import { breaks, cliSurface, helpSurface, sdkSurface, specOf, specSurface } from "./surface.ts";
+import { builtRelease } from "./releases.ts";
+import {
+  breaks,
+  cliSurface,
+  helpSurface,
+  nodeSurface,
+  sdkSurface,
+  specOf,
+  specSurface,
+} from "./surface.ts";
 
 /** Differences that no program can notice. */
 const harmless = [
   // The wording of messages is not stable.
   /^client:errorTable\.\w+\.meaning /,
-  // Only the SDK can call this constructor, because it takes the client's internal transport.
-  /^client:Hold\(\d\)/,
-  // These two were declared internal. A hold has private fields, so only the SDK can make one.
-  /^client:Hold\.(beginWork is gone|lossOf\(0\)\.\w+ is now required)$/,
+  // Only the SDK can make a hold, because it has private fields and takes the internal transport.
+  /^client:Hold(\(\d\)|\.lossOf\(0\))/,
   // Its argument is a client from the same package, whose own surface is compared.
   /^openfeature:KeyholdProvider\(0\)\.config\./,
-  // It is still sent on a watch that is opened as the first release opened it.
-  /^Watch\w+\.seq may be missing$/,
-  // `?raw=true` still returns the bytes, as an alias of the operation that now declares them.
-  /^GET \/v1\/config\/\{key\} 200\(\*\/\*\) is gone$/,
-  // Only further branches of a union require these. The released branches remain.
-  /^postgres:claimFence\(1\)\.(raw|\$queryRaw) is now required$/,
 ];
-const harmful = (found: string[]) => found.filter((one) => !harmless.some((is) => is.test(one)));
+
+/** The breaks for each row of the changelog's table of removed forms. */
+const removed = {
+  "`locks.once`, with the types `OnceOptions`, `OnceResult` and `JobRun`":
+    /^client:(createClient\(\)\.locks\.once|OnceOptions|OnceResult|JobRun) is gone$/,
+  "`keyhold lock run --every`, `--tick` and `--rerun`":
+    /^keyhold lock run --(every|tick|rerun) is gone$/,
+  "`config.staged`, with the types `StagedClient`, `StagedPage` and `StageOptions`":
+    /^client:(createClient\(\)\.config\.staged|StagedClient|StagedPage|StageOptions) is gone$/,
+  "`keyhold staged`": /^keyhold staged is gone$/,
+  "`POST /v1/approve/{key}`":
+    /^POST \/v1\/approve\/\{key\} is gone$|is never string:"approveChange"$/,
+  "The hook `setback`": /\.hooks\.setback is gone$/,
+  "`setbacks` at the end of a call": /\.hooks\.call\(\)\(0\)\.setbacks is gone$/,
+  "`refused` in the status of a live config": /\.config\.live\(.*\.refused is gone$/,
+  "`repeats` in `errorTable`": /^client:errorTable\.\w+\.repeats is gone$/,
+  "The types `Answered`, `CallSetback`, `Deed` and `RefusedValue`":
+    /^client:(Answered|CallSetback|Deed|RefusedValue) is gone$/,
+  "`behindEntries` in the error `not_caught_up`": /^NotCaughtUpProblem.*\.behindEntries is gone$/,
+  "The reason `too_old` and the error `not_found` in the list of clients":
+    /\.missing\[\]\.reason is never string:"too_old"$|\.clients\(\).*"not_found"> is gone$/,
+  "`KEYHOLD_API_HOSTS`": /^setting apiHosts is gone$/,
+  "`KEYHOLD_ETCD_FACE`": /^setting etcdFace is gone$/,
+  "`KEYHOLD_ACQUIRE_HOLD_MS_MAX`": /^setting acquireHoldMsMax is gone$/,
+  "`KEYHOLD_BODY_BYTES_MAX`": /^setting bodyBytesMax is gone$/,
+  "The 18 gauges that repeated a counter, such as `keyhold_log_writes`": {
+    test: (found) => now.node.has(found.replace(/^(metric \w+) is gone$/, "$1_total")),
+  },
+};
 
 /** What scripts read: values, names, JSON and exit codes. Tables and messages are for people. */
 const script = [
@@ -83,6 +111,7 @@ beforeAll(async () => {
   now.spec = specSurface(specOf(projectRoot()));
   now.sdk = sdkSurface(projectRoot());
   now.cli = await cliSurface();
+  now.node = await nodeSurface(keyholdMain);
   now.transcript = await transcriptOf(keyholdMain);
 }, 240_000);
 
@@ -91,37 +120,36 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe.each(testedReleases)("a program written for %s", (commit) => {
-  beforeAll(() => void builtRelease(commit), 900_000);
+describe("a program written for the last release", () => {
+  test("meets exactly the breaks that the changelog lists", { timeout: 240_000 }, async () => {
+    const { root, main } = builtRelease();
+    const old = {
+      spec: specSurface(specOf(root)),
+      sdk: sdkSurface(root),
+      cli: helpSurface(main),
+      node: await nodeSurface(main),
+    };
+    for (const surface of Object.values(old)) expect(surface.size).toBeGreaterThan(100);
+    const found = Object.entries(old)
+      .flatMap(([name, surface]) => breaks(surface, now[name]))
+      .filter((one) => !harmless.some((is) => is.test(one)));
+    const rows = Object.keys(removed);
+    expect(found.filter((one) => !rows.some((row) => removed[row].test(one)))).toEqual([]);
+    expect(rows.filter((row) => !found.some((one) => removed[row].test(one)))).toEqual([]);
 
-  test("finds its routes, parameters and fields in the spec", () => {
-    const old = specSurface(specOf(builtRelease(commit).root));
-    expect(old.size).toBeGreaterThan(1000);
-    expect(harmful(breaks(old, now.spec))).toEqual([]);
+    const changelog = readFileSync(join(projectRoot(), "CHANGELOG.md"), "utf8");
+    const [, table] = /^\| Removed \|.*\n.*\n((?:\|.*\n)+)/m.exec(changelog);
+    expect([...table.matchAll(/^\| (.*?) \|/gm)].map(([, form]) => form)).toEqual(rows);
   });
 
-  test("finds its exports, methods and options in the SDK", () => {
-    const old = sdkSurface(builtRelease(commit).root);
-    expect(old.size).toBeGreaterThan(1000);
-    expect(harmful(breaks(old, now.sdk))).toEqual([]);
+  test("reads the same output from a pipe", async () => {
+    expect(now.transcript).toMatchObject(await transcriptOf(builtRelease().main));
   });
 
-  test("finds its commands and flags in the CLI", () => {
-    const old = helpSurface(builtRelease(commit).main);
-    expect(old.size).toBeGreaterThan(100);
-    expect(breaks(old, now.cli)).toEqual([]);
-  });
-
-  // The first release had no commands for clients.
-  test.skipIf(commit === "af68e87")("reads the same output from a pipe", async () => {
-    expect(now.transcript).toMatchObject(await transcriptOf(builtRelease(commit).main));
-  });
-
-  // Until 0.2.0, every snapshot had only keys, and a restore checked no cluster version.
-  const kinds = { af68e87: [], fa7984d: [[]] }[commit] ?? [[], ["--keys-only"]];
-  for (const flags of kinds)
-    test(`saves a snapshot that the current release restores ${flags}`, async () => {
-      const { main } = builtRelease(commit);
+  test.for([[], ["--keys-only"]])(
+    "saves a snapshot that this release restores %j",
+    async (flags) => {
+      const { main } = builtRelease();
       const root = mkdtempSync(join(directory, "snapshot-"));
       const dev = await startDev(1, ["--data-dir", join(root, "data")]);
       const env = { KEYHOLD_ENDPOINTS: dev.endpoints, XDG_CONFIG_HOME: directory };
@@ -135,30 +163,19 @@ describe.each(testedReleases)("a program written for %s", (commit) => {
       await dev.end();
       expect(saved).toMatchObject({ status: 0 });
 
-      const members = ["--members", "n1=http://127.0.0.1:7101|http://127.0.0.1:7001"];
-      const restore = (to: string) => [
-        "snapshot",
-        "restore",
-        file,
-        "--to",
-        join(root, to),
-        ...members,
-      ];
       const { stdout } = await keyhold(["snapshot", "inspect", file]);
       expect(stdout).toContain(`cluster version ${clusterVersionSupported}`);
-      expect(stdout.includes("full, with history")).toBe(kinds.length === 2 && flags.length === 0);
+      expect(stdout.includes("full, with history")).toBe(flags.length === 0);
+      const members = ["--members", "n1=http://127.0.0.1:7101|http://127.0.0.1:7001"];
+      const restore = (to) => ["snapshot", "restore", file, "--to", join(root, to), ...members];
       expect(await keyhold(restore("new"))).toMatchObject({ status: 0 });
-      if (kinds.length === 1) return;
-      if (hasNewestClusterVersion(commit) || (commit === "c00a11f8" && flags.length > 0)) {
-        expect(await keyhold(restore("old"), { main })).toMatchObject({ status: 0 });
-        return;
-      }
       const refused = await keyhold(restore("old"), { main });
-      // 0.2.0 and 0.3.0 get a header that makes them take a file of keys for a full snapshot.
-      const isMisread = flags.length > 0 && ["fbefeb12", "3398e793"].includes(commit);
-      expect(refused.stderr).toMatch(isMisread ? /changed while/ : /upgrade Keyhold/);
-      expect(refused.status).not.toBe(0);
-    });
+      expect(refused).toMatchObject({
+        status: 2,
+        stderr: expect.stringMatching(/upgrade Keyhold/),
+      });
+    },
+  );
 });
 
 describe("the comparison reports", () => {
@@ -166,12 +183,7 @@ describe("the comparison reports", () => {
 
   test.each([
     ["a renamed route", "\n  /v1/leases:", "\n  /v1/lease:", "POST /v1/leases is gone"],
-    [
-      "a field that became optional",
-      "[lagEntries, behindEntries]",
-      "[lagEntries]",
-      "may be missing",
-    ],
+    ["a field that became optional", "required: [lagEntries]", "required: []", "may be missing"],
     ["a changed status", "status: { const: 409 }", "status: { const: 400 }", "is never number:409"],
     ["a stricter limit", /maxLength: \d+/g, "maxLength: 2", "has a stricter maxLength"],
   ])("%s", (_, find, replacement, message) => {

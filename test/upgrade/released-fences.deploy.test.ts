@@ -1,4 +1,4 @@
-/** During a deploy, processes with a released SDK and with this one write to the same stores. */
+/** During a deploy, processes with the released SDK and with this one write to the same stores. */
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -15,17 +15,13 @@ import {
   useDatabases,
 } from "../openapi/postgres/database.ts";
 import { lacks } from "../programs.ts";
-import { builtRelease, releases, testedReleases } from "./releases.ts";
+import { builtRelease, releasedSdk } from "./releases.ts";
 
-// 0.6.0 is the first release that fences both stores.
-const commits = releases
-  .slice(releases.indexOf("a1f7e72d"))
-  .filter((commit) => testedReleases.includes(commit));
 const lacksServers = lacks("postgres", "pgbouncer", "redis-server");
 
-describe.skipIf(lacksServers).each(commits)("the SDK of %s and this one", (commit) => {
+describe.skipIf(lacksServers)("the released SDK and this one", () => {
   const released = (store: string) =>
-    import(join(builtRelease(commit).root, `openapi/dist/${store}/fenced-${store}.js`));
+    import(join(builtRelease().root, `openapi/dist/${store}/fenced-${store}.js`));
   const createDatabase = useDatabases();
 
   test("wait for each other and fence each other in PostgreSQL", async () => {
@@ -44,7 +40,7 @@ describe.skipIf(lacksServers).each(commits)("the SDK of %s and this one", (commi
 
   test("resume each other's sets", async () => {
     const { cluster, client } = await startKeyhold();
-    const sdk = await import(join(builtRelease(commit).root, "openapi/dist/client/index.js"));
+    const sdk = await releasedSdk();
     const earlier = sdk.createClient({ endpoints: cluster.endpoints, requestTimeoutMs: 60_000 });
     onTestFinished(() => earlier.close());
     for (const [from, to] of [

@@ -1,27 +1,19 @@
-/** The cluster enforces the controls of a job, so they work on the programs of earlier releases. */
+/** This release's controls of a job, on the programs of the last release. */
 import { execFile } from "node:child_process";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
 import { until } from "../kit/until.ts";
 import { startNewestCluster } from "./newest-cluster.ts";
-import { builtRelease, releases, testedReleases } from "./releases.ts";
-
-/** 0.4.0 was the first release with jobs. */
-const first = releases.indexOf("c00a11f8");
-const withJobs = releases.filter(
-  (commit, index) => index === first || (index > first && testedReleases.includes(commit)),
-);
+import { builtRelease, releasedSdk } from "./releases.ts";
 
 const everySecond = "* * * * * *";
 const never = "0 3 29 2 *";
 const untilAborted = (signal) =>
   new Promise((resolve) => signal.addEventListener("abort", resolve));
 
-async function siteOf(commit) {
-  const { root, main } = builtRelease(commit);
-  const released = await import(pathToFileURL(join(root, "openapi/dist/client/index.js")).href);
+async function startSite() {
+  const { main } = builtRelease();
+  const released = await releasedSdk();
   const { cluster, token } = await startNewestCluster();
   const connect = (create = released.createClient) => {
     const client = create({ endpoints: cluster.urls, token, requestTimeoutMs: 60_000 });
@@ -85,7 +77,7 @@ async function triggersAndCancels({ control, job, exists, schedule, operator }) 
   await until(() => runs.length > 0);
   await control("cancel", "report", { reason: "bad rows" });
   await until(() => errors.length > 0);
-  expect(runs[0].signal.reason.message).toMatch(/by admin: the run was cancelled: bad rows$/);
+  expect(runs[0].signal.reason.message).toMatch(/cancelled by admin: bad rows$/);
   const guard = { name: "report", fence: holds[0].fence };
   expect((await operator.config.put("k", 1, { guard })).error.code).toBe("not_holder");
 
@@ -94,7 +86,7 @@ async function triggersAndCancels({ control, job, exists, schedule, operator }) 
   await until(async () => (await job("report")).runs[0].outcome === "succeeded");
   expect(runs.map((run) => run.tick)).toEqual([tick, second.tick]);
   expect(await job("report")).toMatchObject({ schedule: { nextTick }, missed: 0, health: "ok" });
-  expect(errors).toEqual(["job_interrupted"]);
+  expect(errors).toEqual(["job_cancelled"]);
 }
 
 async function triggersPastAnInterruption({ control, job, schedule, operator }) {
@@ -122,11 +114,15 @@ async function callsOnce({ connect, control, job, cli }) {
   expect(await running).toMatchObject({ code: 75, err: expect.stringContaining("bad rows") });
   expect(await once(1, "echo ran")).toMatchObject({ code: 11, out: "" });
 
-  expect(await once(2, "echo ran")).toEqual({ code: 0, out: "", err: "" });
+  expect(await once(2, "echo ran")).toEqual({
+    code: 0,
+    out: "",
+    err: expect.stringContaining("paused"),
+  });
   const fail = () => expect.unreachable();
   expect(await unwrap(jobs.run("once", { tick: 3 }, fail))).toMatchObject({ ran: false });
   const claim = await locks.once("once", { tick: 4, ttlMs: 60_000 }, fail);
-  expect(claim.error.code).toBe("revision_mismatch");
+  expect(claim).toMatchObject({ value: { ran: false } });
   expect(await cli("job", "rm", "once")).toMatchObject({
     err: expect.stringContaining("is paused"),
   });
@@ -140,17 +136,25 @@ async function callsOnce({ connect, control, job, cli }) {
   expect(await once(tick, "echo ran")).toMatchObject({ code: 0, out: "ran\n" });
 }
 
-describe.each(withJobs)("the SDK and the CLI of %s", (commit) => {
-  beforeAll(() => void builtRelease(commit), 900_000);
+/** A rolling deploy that switches to jobs has both kinds of replica for a while. */
+async function sharesTicksWithLocksOnce({ connect, operator }) {
+  const { locks } = connect();
+  const old = (tick) => unwrap(locks.once("mixed", { tick, ttlMs: 60_000 }, () => {}));
+  const next = (tick) => unwrap(operator.jobs.run("mixed", { tick }, () => {}));
+  const results = [await old(1), await next(1), await next(2), await old(2), await old(3)];
+  expect(results.map(({ ran }) => ran)).toEqual([true, false, true, false, true]);
+}
 
-  test("obey a pause, a trigger and a cancellation", { timeout: 300_000 }, async () => {
-    const site = await siteOf(commit);
-    const parts = [
-      skipsTheTicksOfAPause,
-      triggersAndCancels,
-      triggersPastAnInterruption,
-      callsOnce,
-    ];
-    await Promise.all(parts.map((part) => part(site)));
-  });
+test("the released SDK and CLI obey a pause, a trigger and a cancellation", {
+  timeout: 300_000,
+}, async () => {
+  const site = await startSite();
+  const parts = [
+    skipsTheTicksOfAPause,
+    triggersAndCancels,
+    triggersPastAnInterruption,
+    callsOnce,
+    sharesTicksWithLocksOnce,
+  ];
+  await Promise.all(parts.map((part) => part(site)));
 });

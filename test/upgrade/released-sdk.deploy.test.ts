@@ -1,10 +1,8 @@
-/** Calls every method of each release's client against a cluster of this checkout. */
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+/** Calls every method of the last release's client against a cluster of this checkout. */
+import { expect, onTestFinished, test } from "vitest";
 import { until } from "../kit/until.ts";
 import { startNewestCluster } from "./newest-cluster.ts";
-import { builtRelease, testedReleases } from "./releases.ts";
+import { releasedSdk } from "./releases.ts";
 
 const ttl = { ttlMs: 60_000 };
 
@@ -19,27 +17,24 @@ function methodsOf(object, prefix = "") {
   });
 }
 
-async function siteOf(commit: string) {
-  const entry = join(builtRelease(commit).root, "openapi/dist/client/index.js");
-  const { createClient } = await import(pathToFileURL(entry).href);
+async function startSite() {
+  const { createClient } = await releasedSdk();
   const newest = await startNewestCluster();
   const unused = new Set();
   const connect = (token: string) => {
     const client = createClient({
       endpoints: newest.cluster.urls,
       requestTimeoutMs: 60_000,
-      ...(commit === "af68e87" ? { headers: { authorization: `Bearer ${token}` } } : { token }),
+      token,
     });
     onTestFinished(() => client.close());
     const methods = new Map(methodsOf(client));
-    const has = (path: string) => methods.has(path);
     const start = (path: string, ...args) => {
       unused.delete(path);
       return methods.get(path)(...args);
     };
-    /** Resolves with the value, or the first one of a list. Skips a method that the release lacks. */
+    /** Resolves with the value, or the first one of a list. */
     const call = async (path: string, ...args) => {
-      if (!has(path)) return undefined;
       const started = start(path, ...args);
       const result = await (Symbol.asyncIterator in started ? first(started) : started);
       expect.soft(result?.error, path).toBeUndefined();
@@ -47,9 +42,9 @@ async function siteOf(commit: string) {
     };
     /** The JSON of the value must contain `text`. */
     const shows = async (text: string, path: string, ...args) => {
-      if (has(path)) expect.soft(JSON.stringify(await call(path, ...args)), path).toContain(text);
+      expect.soft(JSON.stringify(await call(path, ...args)), path).toContain(text);
     };
-    return { methods, has, start, call, shows };
+    return { methods, start, call, shows };
   };
   const admin = connect(newest.token);
   for (const path of admin.methods.keys()) unused.add(path);
@@ -61,7 +56,7 @@ async function first(items, matches = (_) => true) {
   return undefined;
 }
 
-async function config({ call, shows, start, has }) {
+async function config({ call, shows, start }) {
   const { modRevision } = await call("config.put", "app/db", { host: "a" });
   await call("config.update", "app/db", ({ value }) => ({ ...value, port: 5 }));
   await shows('"port":5', "config.get", "app/db");
@@ -76,7 +71,6 @@ async function config({ call, shows, start, has }) {
   expect(JSON.stringify(await next("events"))).toContain("shop");
   await watch.return();
   await call("config.delete", "app/name");
-  if (!has("config.patch")) return;
 
   await call("config.patch", "app/db", { user: "u" });
   await shows("user", "config.getText", "app/db");
@@ -99,6 +93,7 @@ async function config({ call, shows, start, has }) {
   expect(await live.ready()).toMatchObject({ ok: true, value: { db: "promote" } });
   await call("config.put", "app/db", "changed");
   await until("the live config has the change", 30_000, () => live.value.db === "changed");
+  await shows("app/", "cluster.clients", { prefix: "app/" });
   live.close();
   await call("config.deletePrefix", "app/");
 
@@ -116,9 +111,8 @@ async function config({ call, shows, start, has }) {
   await call("cluster.compact", modRevision);
 }
 
-async function coordination({ call, shows, has, asAdmin }) {
-  const lease = await call("leases.grant", ttl);
-  const leaseId = lease.leaseId ?? lease.id;
+async function coordination({ call, shows, asAdmin }) {
+  const { leaseId } = await call("leases.grant", ttl);
   await call("leases.keepAlive", leaseId);
   await shows("60000", "leases.get", leaseId);
   await shows(leaseId, "leases.list");
@@ -136,7 +130,6 @@ async function coordination({ call, shows, has, asAdmin }) {
   expect(await handedOver).toBeGreaterThan(hold.fence);
   await asAdmin("POST /v1/locks/stuck/acquire", ttl);
   await call("locks.break", "stuck");
-  if (!has("locks.tryAcquire")) return;
 
   const tried = await call("locks.tryAcquire", "tried", ttl);
   expect((await call("locks.resume", tried.handOver().value)).fence).toBe(tried.fence);
@@ -154,8 +147,7 @@ async function coordination({ call, shows, has, asAdmin }) {
   await call("barriers.arrive", "ready", { parties: 1, waitMs: 30_000 });
 }
 
-async function jobs({ call, shows, start, has }) {
-  if (!has("jobs.run")) return;
+async function jobs({ call, shows, start }) {
   await shows("done", "jobs.run", "report", { ...ttl, tick: 1 }, () => "done");
   const failed = await start("jobs.run", "report", { ...ttl, tick: 2 }, () => {
     throw new Error("out of paper");
@@ -164,7 +156,17 @@ async function jobs({ call, shows, start, has }) {
   await shows("out of paper", "jobs.get", "report");
   await shows("report", "jobs.list");
   await call("jobs.retry", "report");
+  await shows("pausedAt", "jobs.pause", "report");
+  await call("jobs.resume", "report");
   await call("jobs.remove", "report");
+
+  await call("jobs.run", "manual", { ...ttl, tick: 1 }, () => {});
+  const { tick } = await call("jobs.trigger", "manual");
+  const cancelled = await start("jobs.run", "manual", { ...ttl, tick }, async (_, { signal }) => {
+    await call("jobs.cancel", "manual");
+    await until("the run is told to stop", 30_000, () => signal.aborted);
+  });
+  expect(cancelled.error?.code).toBe("job_cancelled");
 
   let hasRun = false;
   const options = { ...ttl, cron: "* * * * * *", onRun: () => (hasRun = true) };
@@ -173,8 +175,7 @@ async function jobs({ call, shows, start, has }) {
   await schedule.stop();
 }
 
-async function identityAndChangeRequests({ call, shows, has, connect, asAdmin }) {
-  if (!has("identity.whoami")) return;
+async function identityAndChangeRequests({ call, shows, start, connect, asAdmin }) {
   await shows("admin", "identity.whoami");
   await shows("true", "identity.can", { verb: "write", kind: "config", name: "a" });
   const verbs = ["read", "write", "delete"];
@@ -191,17 +192,20 @@ async function identityAndChangeRequests({ call, shows, has, connect, asAdmin })
   await ann.call("config.staged.put", "prod/a", 1);
   await shows("prod/a", "config.staged.list");
   const { modRevision: revision } = await asAdmin("GET /v1/config/_staged/prod/a");
-  await call("config.staged.approve", "prod/a", { revision });
+  // The changelog lists its route as removed.
+  const refused = await start("config.staged.approve", "prod/a", { revision });
+  expect(refused.error.code).toBe("not_found");
+  await call("config.requests.approve", { id: revision, revision });
   await ann.call("config.staged.delete", "prod/a");
   await call("config.staged.reject", "prod/a");
   expect(await storedAt("prod/a")).toBe(1);
-  for (const decision of has("config.requests.list") ? ["reject", "withdraw", "approve"] : []) {
+  for (const decision of ["reject", "withdraw", "approve"]) {
     const proposed = await ann.call("config.requests.propose", [{ key: "prod/b", value: 2 }]);
     const amended = await ann.call("config.requests.amend", proposed, [
       { key: "prod/b", value: 3 },
     ]);
     await shows("prod/b", "config.requests.list");
-    const latest = (await ann.call("config.requests.refresh", amended)) ?? amended;
+    const latest = await ann.call("config.requests.refresh", amended);
     await (decision === "withdraw" ? ann.call : call)(`config.requests.${decision}`, latest);
     await shows("prod/b", "config.requests.get", latest.id);
     await shows("ann", "config.requests.records", { state: "decided" });
@@ -237,15 +241,11 @@ async function membership({ call, shows, cluster, catchUp, asAdmin }) {
   ]);
 }
 
-describe.each(testedReleases)("the SDK of %s", (commit) => {
-  beforeAll(() => void builtRelease(commit), 900_000);
-
-  test("runs every method against the newest cluster", { timeout: 300_000 }, async () => {
-    const site = await siteOf(commit);
-    for (const part of [config, coordination, jobs, identityAndChangeRequests, membership])
-      await part(site);
-    await site.call("shutdown", { interrupt: true, timeoutMs: 1_000 });
-    site.start("close");
-    expect([...site.unused], "methods that were not called").toEqual([]);
-  });
+test("the released SDK runs every method", { timeout: 300_000 }, async () => {
+  const site = await startSite();
+  for (const part of [config, coordination, jobs, identityAndChangeRequests, membership])
+    await part(site);
+  await site.call("shutdown", { interrupt: true, timeoutMs: 1_000 });
+  site.start("close");
+  expect([...site.unused], "methods that were not called").toEqual([]);
 });

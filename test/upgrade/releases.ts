@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { projectRoot } from "../kit/project-root.ts";
 
 /** The one release whose programs must keep working, and whose nodes can run beside this one's. */
@@ -30,4 +31,8 @@ export function builtRelease(commit = lastRelease.commit): { root: string; main:
     else renameSync(cwd, root);
   }
   return { root, main: join(root, "dist/bin/keyhold.js") };
+}
+
+export function releasedSdk() {
+  return import(pathToFileURL(join(builtRelease().root, "openapi/dist/client/index.js")).href);
 }

@@ -53,7 +53,9 @@ async function start(
 /** Without the fields that depend on the time of the read. */
 function timeless(reply: Reply): Reply {
   return JSON.parse(
-    JSON.stringify(reply, (key, value) => (/remainingMs$|^health(Detail)?$/i.test(key) ? undefined : value)),
+    JSON.stringify(reply, (key, value) =>
+      /remainingMs$|^health(Detail)?$/i.test(key) ? undefined : value,
+    ),
   );
 }
 
@@ -359,7 +361,8 @@ describe("the data of 1.3.0", () => {
   }
 
   /** A restore ends leases and locks, and with them a job's run. Of history, it keeps 20 versions. */
-  const isRestored = (path: string) => !/locks|leases|jobs\/running|prefix=app|revision=|counted/.test(path);
+  const isRestored = (path: string) =>
+    !/locks|leases|jobs\/running|prefix=app|revision=|counted/.test(path);
 
   test.each(["saved/full", "saved/encrypted", "backups"])("is restored from %s", async (source) => {
     const { fixture, node, encrypted } = await restore(source);

@@ -1,6 +1,7 @@
 /**
- * Lists what a release offers to programs: its OpenAPI spec, the SDK's declarations and the CLI's
- * flags. Each becomes a flat map of paths, so that one rule finds the breaks in all three.
+ * Lists what a release offers to programs: its OpenAPI spec, the SDK's declarations, the CLI's
+ * flags, and a node's settings and metrics. Each becomes a flat map of paths, so that one rule finds
+ * the breaks in all of them.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -10,6 +11,7 @@ import ts from "typescript";
 import { parse } from "yaml";
 import { addConnectionFlags } from "../../src/cli/cluster/connection-flags.ts";
 import { subcommands } from "../../src/cli/subcommands.ts";
+import { TestCluster } from "../kit/test-cluster.ts";
 
 type Fact = {
   readonly parent: string;
@@ -273,7 +275,7 @@ function subcommandsIn(help: string): string[][] {
   );
 }
 
-/** The same for this checkout, with the earlier names that its help hides. */
+/** The same for this checkout, with the names that its help hides. */
 export async function cliSurface(): Promise<Surface> {
   const root = addConnectionFlags(new Command("keyhold").version("0", "-V, --version"));
   for (const { name, aliases = [], load } of subcommands)
@@ -294,6 +296,18 @@ export async function cliSurface(): Promise<Surface> {
       for (const name of [inner.name(), ...inner.aliases()]) walk(path, ` ${name}`, inner);
   };
   walk("", "keyhold", root);
+  return surface;
+}
+
+/** The settings that a built CLI prints, and the metrics that its node exports. */
+export async function nodeSurface(main: string): Promise<Surface> {
+  const surface = new Surface();
+  const printed = execFileSync(process.execPath, [main, "config", "print"], { encoding: "utf8" });
+  for (const name of Object.keys(parse(printed))) surface.add("", `setting ${name}`);
+  await using cluster = await TestCluster.start({ nodes: 1, main });
+  const metrics = await (await fetch(`${cluster.urls[0]}/metrics`)).text();
+  for (const [, name] of metrics.matchAll(/^# TYPE (keyhold_\w+)/gm))
+    surface.add("", `metric ${name}`);
   return surface;
 }
 

@@ -49,7 +49,7 @@ export function bindBatchRoute(
   const check = compileOperationCheck(context.contract, "batch");
   const checkBatch = context.contract.envelope("BatchRequest", "operations");
   let operationCount = 0;
-  context.metrics.add({ name: "keyhold_batch_operations", value: () => operationCount });
+  context.metrics.add({ name: "keyhold_batch_operations_total", value: () => operationCount });
   router.bind(
     "runBatch",
     async (exchange) => {

@@ -211,7 +211,7 @@ async function listMember(
   const body = parsed(response.value.body);
   if (response.value.status !== 200) {
     if (typeof body?.["code"] !== "string") return unreachable;
-    return err({ node, reason: body["code"] === "not_found" ? "too_old" : "refused" });
+    return err({ node, reason: "refused" });
   }
   // Behind an address that several members share, another one may have answered.
   const page = context.contract.part("ClientPage")(body);

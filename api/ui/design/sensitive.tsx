@@ -2,11 +2,7 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Policies } from "../../../openapi/generated/types.ts";
-import {
-  isSensitive,
-  mask,
-  sensitivePrefixesOf,
-} from "../../../src/isomorphic/access/sensitive.ts";
+import { isSensitive, mask } from "../../../src/isomorphic/access/sensitive.ts";
 import { client } from "../cluster.ts";
 
 /** Every key counts as sensitive until the node has responded. */
@@ -17,13 +13,15 @@ addEventListener("hashchange", () => {
 });
 
 /** The policies as of the last refresh, for a form whose own read has not returned yet. */
-export const knownPolicies: { value: Policies } = { value: { items: [] } };
+export const knownPolicies: { value: Policies } = {
+  value: { items: [], sensitivePrefixes: [], protectedPrefixes: [] },
+};
 
 export async function refreshSensitive(): Promise<void> {
   const policies = await client.config.policies.usage({ consistency: "stale", timeoutMs: 2_000 });
   if (!policies.ok) return;
   knownPolicies.value = policies.value;
-  const found = sensitivePrefixesOf(policies.value);
+  const found = policies.value.sensitivePrefixes;
   if (JSON.stringify(found) !== JSON.stringify(prefixes.peek())) prefixes.value = found;
 }
 

@@ -51,9 +51,9 @@ export async function buildSdkPages(to: string): Promise<void> {
     darkHighlightTheme: "github-dark-high-contrast",
     navigationLinks: { Console: `${nodeRoot}ui`, API: `${nodeRoot}docs` },
     navigation: { includeFolders: false, includeCategories: true },
-    // The three tiers. A declaration without a `@category` belongs to the core.
+    // The two tiers. A declaration without a `@category` belongs to the core.
     defaultCategory: "Core",
-    categoryOrder: ["Core", "Optional", "Deprecated"],
+    categoryOrder: ["Core", "Optional"],
     // `createClient` and `unwrap` come before the many types.
     kindSortOrder: ["Function", "Class", "Variable", "TypeAlias"],
     visibilityFilters: {},

@@ -2,7 +2,7 @@ apiVersion: v2
 name: keyhold
 description: A Raft-backed distributed lock and config service
 type: application
-version: 1.3.0
-appVersion: 1.3.0
+version: 2.0.0
+appVersion: 2.0.0
 # From 1.27 on, a StatefulSet replaces a deleted volume claim of a pending pod.
 kubeVersion: ">=1.27.0-0"

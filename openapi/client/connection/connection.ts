@@ -119,12 +119,7 @@ export class Connection {
    */
   dial(endpoint: string, purpose: "forWatches" | "forCalls"): Link | undefined {
     const { health } = this;
-    // Each watch needs its own socket to an older node, and they must not connect one by one.
-    const isExclusive =
-      purpose === "forWatches" &&
-      health.takesCalls === false &&
-      health.dialsOf(endpoint).dials.forWatches.failures === 0;
-    const connecting = health.find(endpoint, ({ state }) => state === "connecting" && !isExclusive);
+    const connecting = health.find(endpoint, ({ state }) => state === "connecting");
     if (connecting !== undefined || !health.mayDial(endpoint, purpose, this.#nowMs()))
       return connecting;
     const { openSocket = openWatchSocket } = this.#parts.settings.environment;

@@ -93,9 +93,7 @@ export class LinkCalls {
   }
 
   takes({ shared }: Sendable): boolean {
-    const { revision = 1 } = this.#parts.offer;
-    if (shared === undefined || shared.revision > revision) return false;
-    return this.isWritable || !shared.needsWritable;
+    return shared !== undefined && (this.isWritable || !shared.needsWritable);
   }
 
   /** Renewals and long polls do not count toward the window. */

@@ -109,7 +109,7 @@ export class Link extends LinkStatus {
     return !(this.socket.isDialing?.() || this.socket.isUpgraded?.());
   }
 
-  /** On a node older than 0.5.0, one slow consumer would block the other watches of its socket. */
+  /** An event stream carries one watch. */
   get takesWatch(): boolean {
     const watchesMax = this.takesCalls ? (this.hello?.limits.watchesMax ?? 1) : 1;
     return isOpen(this) && this.#watches.size < watchesMax;

@@ -190,7 +190,7 @@ export class Queue {
     if (batch.only !== undefined) return batch.only.sendAlone(endpoint, onEnd);
     const status = await batch.send(this.#rest, endpoint, onEnd);
     const { batchRetries } = this.#httpOf(endpoint);
-    // An older node has no batch route, nor has a gateway that blocks it or is still starting.
+    // A gateway may block the batch route, or still be starting.
     if (status === 404 || status === 405)
       batchRetries.failed(this.#settings.environment.clock.monotonicMs());
     if (status === 200) batchRetries.reset();

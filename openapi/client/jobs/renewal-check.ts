@@ -27,12 +27,7 @@ export function renewalCheck(
   };
 }
 
-/**
- * A new version alone may be from long ago, before a crash. More time alone may be from a failover,
- * but it is the only sign that a node before 1.1.0 gives.
- */
+/** A new version alone may be from long ago, before a crash. More time alone may be from a failover. */
 function showsRenewal(before: wire.LockVerified, after: wire.LockVerified): boolean {
-  const isUnchanged =
-    after.leaseVersion !== undefined && after.leaseVersion === before.leaseVersion;
-  return after.remainingMs > before.remainingMs && !isUnchanged;
+  return after.remainingMs > before.remainingMs && after.leaseVersion !== before.leaseVersion;
 }

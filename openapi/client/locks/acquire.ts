@@ -93,10 +93,10 @@ export async function acquireHold(
   shared: Shared,
   name: string,
   options: AcquireOptions,
-  set?: { readonly names: readonly string[]; readonly deadlineMs: number },
+  names?: readonly string[],
 ): Promise<Result<Hold, AcquireError>> {
   if (isAborted(options.signal, shared.transport.closed)) return err(aborted());
-  const waiter = new Waiter(shared, { name, names: set?.names }, options, set?.deadlineMs);
+  const waiter = new Waiter(shared, { name, names }, options);
   for (;;) {
     const reply = await waiter.ask();
     if (!reply.ok) {
@@ -134,12 +134,7 @@ class Waiter {
   #notifier: Notifier | undefined;
   #pauses = 0;
 
-  constructor(
-    shared: Shared,
-    target: Target,
-    options: AcquireOptions,
-    deadlineMs = Number.POSITIVE_INFINITY,
-  ) {
+  constructor(shared: Shared, target: Target, options: AcquireOptions) {
     const { environment, requestTimeoutMs } = shared.transport.settings;
     const { waitMs = 0 } = options;
     checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
@@ -148,7 +143,7 @@ class Waiter {
     this.#clock = environment.clock;
     this.#waitMs = waitMs;
     this.#beganAt = momentOf(this.#clock);
-    this.#deadlineMs = Math.min(deadlineMs, this.#beganAt.monotonicMs + waitMs + requestTimeoutMs);
+    this.#deadlineMs = this.#beganAt.monotonicMs + waitMs + requestTimeoutMs;
     this.#request = this.#newRequest(target, Math.ceil(waitMs));
 
     this.#usesLongPolls = shared.contended.has(target.name);

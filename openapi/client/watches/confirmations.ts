@@ -30,7 +30,7 @@ type Plan = { dueAtMs: number; askedAtMs: number | undefined };
 
 const byLink = new WeakMap<Link, Confirmations>();
 
-/** Returns undefined for an event stream, and for a node older than 0.4.0. */
+/** Returns undefined for an event stream. */
 export function confirmationsOf(
   link: Link,
   { settings, renewedLeases: leases }: Transport,

@@ -45,8 +45,7 @@ export type SessionOptions = {
 
 /**
  * One watch on one link. It returns messages in order until the watch or the link ends. It knows
- * from confirmations how current the watch is, or else from the heartbeats of an event stream or an
- * older node.
+ * from confirmations how current the watch is, or else from the heartbeats of an event stream.
  */
 export class WatchSession {
   readonly link: Link;
@@ -54,7 +53,6 @@ export class WatchSession {
   readonly #clock: Clock;
   readonly #watchId: string;
   readonly #confirmations: Confirmations | undefined;
-  readonly #hasHeartbeats: boolean;
   readonly #openedAtMs: number;
   /** Undefined unless the node takes reports, and the consumer makes them. */
   readonly #reporter: Reporter | undefined;
@@ -79,7 +77,6 @@ export class WatchSession {
     this.#options = options;
     this.#clock = options.transport.settings.environment.clock;
     this.#confirmations = confirmationsOf(link, options.transport);
-    this.#hasHeartbeats = !this.#confirmations && link.hello?.limits.heartbeatMs !== undefined;
     this.#openedAtMs = this.#clock.monotonicMs();
     this.#reporter = link.hello?.reports === true ? options.reporter : undefined;
     this.#watchId = link.addWatch({
@@ -127,12 +124,8 @@ export class WatchSession {
     if (!this.isClosed) this.link.socket.emit("watch:ack", { watchId: this.#watchId });
   }
 
-  /**
-   * The consumer's copy stays current for as long as `previous` has said, unless this node is too
-   * old to ever extend that time.
-   */
+  /** The consumer's copy stays current for as long as `previous` has said. */
   takeOverFrom(previous: WatchSession): void {
-    if (this.#confirmations === undefined && !this.#hasHeartbeats) return;
     if (previous.#currentUntilMs !== undefined) this.#setCurrentUntil(previous.#currentUntilMs);
   }
 
@@ -169,8 +162,7 @@ export class WatchSession {
     const message = {
       watchId,
       ...request,
-      ...(this.#confirmations && { confirm: true }),
-      ...(this.#hasHeartbeats && { heartbeat: true }),
+      ...(this.#confirmations ? { confirm: true } : { heartbeat: true }),
       ...(this.#reporter && { reports: true }),
       timeoutMs: wireTimeoutMs(attemptTimeoutMs),
     };
@@ -243,8 +235,7 @@ export class WatchSession {
   #isOwed(): boolean {
     if (this.#phase === "opening") return true;
     if (this.#wake === undefined) return false;
-    if (this.#hasHeartbeats) return this.#phase === "synced";
-    return this.#confirmations?.isAsking(this.#watchId) === true;
+    return this.#confirmations?.isAsking(this.#watchId) ?? this.#phase === "synced";
   }
 
   /** A watch stays on a silent link for as long as it is current, because the node may come back. */

@@ -1,6 +1,8 @@
 /** A change request as lines of text. No value is shortened. */
+
 import { structuredPatch } from "diff";
 import { deletionType, isJson } from "../../../openapi/client/config/value.ts";
+import type { ChangeRecord } from "../../../openapi/client/index.ts";
 import { type ConfigEntry, movedKeys } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { mask } from "../../isomorphic/access/sensitive.ts";
@@ -12,7 +14,7 @@ import type { ShowValue } from "../cluster/masking.ts";
 import { fieldTable } from "../documents/conflicts.ts";
 import type { Block } from "../terminal/output.ts";
 import { commandLine } from "../terminal/text.ts";
-import type { FoundRecord, RecordedChange, RecordedVersion } from "./record.ts";
+import type { RecordedChange, RecordedVersion } from "./record.ts";
 import { rolloutLines } from "./rollout-lines.ts";
 
 /** Beyond this many changed lines, a diff shows both values whole. */
@@ -25,7 +27,7 @@ const absences = {
 } as const;
 
 /** The request's steps, and everything that its approval does or did. */
-export function linesOf(record: FoundRecord, show: ShowValue): readonly Block[] {
+export function linesOf(record: ChangeRecord, show: ShowValue): readonly Block[] {
   const { id, state, proposer, createdAt, steps, decidedBy, reason, changes } = record;
   const isOutOfDate = state === "pending" && movedKeys(record).length > 0;
   const lines: Block[] = [
@@ -58,7 +60,7 @@ export function mergeConflictLines({ conflicts }: Merge, show: ShowValue): reado
 }
 
 /** The commands that act on exactly this version of a pending request. */
-export function nextSteps(record: FoundRecord): readonly string[] {
+export function nextSteps(record: ChangeRecord): readonly string[] {
   if (record.state !== "pending" || !record.complete || record.changes.length < record.size)
     return [];
   const seen = movedKeys(record).flatMap(({ key, revision }) => [
@@ -68,13 +70,13 @@ export function nextSteps(record: FoundRecord): readonly string[] {
   const command = (verb: string) =>
     commandLine(`request ${verb}`, [String(record.id), String(record.revision)], seen);
   if (seen.length === 0) return ["", `To approve: ${command("approve")}`];
-  const merges = !record.isDerived && mergeOf(record).conflicts.length === 0;
+  const merges = mergeOf(record).conflicts.length === 0;
   return [
     "",
     merges
       ? `To keep the later changes, its proposer runs: ${command("refresh")} --merge`
       : `To keep the later changes, its proposer merges them and uses --amend ${record.id}.`,
-    ...(merges || record.isDerived
+    ...(merges
       ? []
       : [`To propose the same values again, its proposer runs: ${command("refresh")}`]),
     `To approve it and overwrite the later changes: ${command("approve")}`,
@@ -86,7 +88,7 @@ export function nameOf(author: string | null): string {
 }
 
 function changeLines(
-  record: FoundRecord,
+  record: ChangeRecord,
   { key, deletes, state, proposed, base, movedTo }: RecordedChange,
   show: ShowValue,
 ): readonly string[] {
@@ -127,7 +129,7 @@ function absenceOf(which: string, version: RecordedVersion | undefined): readonl
   return version?.missing ? [`(the ${which} value ${absences[version.missing]})`] : [];
 }
 
-function warningsOf(record: FoundRecord): readonly string[] {
+function warningsOf(record: ChangeRecord): readonly string[] {
   const { state, size, rollout, complete, changes } = record;
   const warnings = [...record.warnings];
   for (const { key, deletes, base, movedTo } of changes) {
@@ -149,7 +151,7 @@ function warningsOf(record: FoundRecord): readonly string[] {
 
 /** How the proposed values differ from `reviewed`, the staged keys of an earlier version. */
 export function amendmentLines(
-  record: FoundRecord,
+  record: ChangeRecord,
   reviewed: readonly ConfigEntry[],
   show: ShowValue,
 ): readonly string[] {

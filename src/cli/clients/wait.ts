@@ -39,8 +39,7 @@ export class ClientTracker {
 
   /** `elapsedMs` is the time from the first list to the request for this one. */
   update(list: ClientList, elapsedMs: number): Progress {
-    // A member that is too old is no reason to wait, because its clients have no reason to move.
-    this.#hasUnlisted ??= list.missing.some(({ reason }) => reason !== "too_old");
+    this.#hasUnlisted ??= list.missing.length > 0;
     for (const [id, client] of this.#reporting)
       if (client.state === "behind") this.#reporting.set(id, { ...client, disconnected: true });
 
@@ -111,8 +110,7 @@ export async function awaitClients(
       progress = tracker.update(list.value, elapsedMs);
       failure = undefined;
     } else if (list.error.code !== "aborted") {
-      // Behind a load balancer, a request can reach a member that is too old for the route.
-      if (!isPassing(list.error) && list.error.code !== "not_found") return list;
+      if (!isPassing(list.error)) return list;
       failure = list.error;
     }
   }

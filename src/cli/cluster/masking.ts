@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import { isSensitive, mask, sensitivePrefixesOf } from "../../isomorphic/access/sensitive.ts";
+import { isSensitive, mask } from "../../isomorphic/access/sensitive.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 import { formatValue } from "../terminal/output.ts";
 import type { Session } from "./session.ts";
@@ -28,9 +28,9 @@ export async function maskingFor(
 ): Promise<ShowValue> {
   if (format !== "table" || "reveal" in flags) return (_, value) => formatValue(value);
   const policies = await client.config.policies.usage({ consistency });
-  let prefixes = policies.ok ? sensitivePrefixesOf(policies.value) : [];
-  // A node without the route has no policies. A caller who is denied still sees its own proposals.
-  if (!policies.ok && String(policies.error.code) !== "not_found") {
+  let prefixes = policies.ok ? policies.value.sensitivePrefixes : [];
+  // A caller who is denied still sees its own proposals.
+  if (!policies.ok) {
     say(maskedNotice(policies.error));
     prefixes = [""];
   }

@@ -3,7 +3,6 @@ import { defined } from "../../../openapi/client/options.ts";
 import {
   type ClientState,
   clientName,
-  type ListFailure,
   listClients,
   missingText,
   rejectionsByKey,
@@ -54,7 +53,7 @@ export function defineClients(command: Command): void {
 
 async function show({ client, print }: Session<Flags>, prefix: string | undefined): Promise<Exit> {
   const list = await listClients(client, defined({ prefix }));
-  if (!list.ok) return failToList(list.error);
+  if (!list.ok) return failWith("clients", list.error);
   const { items, missing } = list.value;
   await print({ data: list.value, items, raw: namesOf(items), human: clientTable(items) });
   if (items.length === 0)
@@ -71,7 +70,7 @@ async function wait(session: Session<Flags>, prefix: string, waitMs: number): Pr
     say(`Still waiting: ${obstacleOf(progress, prefix)}.`);
   };
   const waited = await awaitClients(session.client, { prefix, waitMs, onWaiting });
-  if (!waited.ok) return failToList(waited.error);
+  if (!waited.ok) return failWith("clients", waited.error);
 
   const { failure, ...progress } = waited.value;
   const { items, missing, result, revision } = progress;
@@ -130,9 +129,4 @@ function namesOf(clients: readonly AwaitedClient[]): string {
 
 function scope(prefix: string): string {
   return prefix === "" ? "any key" : prefix;
-}
-
-function failToList(error: ListFailure): Exit {
-  const hint = "listing clients needs a node of release 1.3.0 or later; see `keyhold status`";
-  return failWith("clients", error, error.code === "not_found" ? hint : undefined);
 }

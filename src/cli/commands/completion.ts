@@ -57,18 +57,20 @@ export function defineCompletion(command: Command, subcommands: readonly Subcomm
       "[words...]",
       "the words typed so far, after --; for bash, the line and the text to replace",
     )
-    .addOption(new Option("--shell <name>", "shell that will insert them").choices(shells))
-    .addHelpText("after", examples("keyhold completion words -- get app/"))
-    .action(async (words: readonly string[], { shell }: { readonly shell?: Shell }) => {
+    .addOption(
+      new Option("--shell <name>", "shell that will insert them")
+        .choices(shells)
+        .makeOptionMandatory(),
+    )
+    .addHelpText("after", examples("keyhold completion words --shell zsh -- get app/"))
+    .action(async (words: readonly string[], { shell }: { readonly shell: Shell }) => {
       const { completionsFor } = await import("../completion-candidates.ts");
       const complete = (typed: readonly string[]) => completionsFor(typed, subcommands);
       const [line = "", replaced = ""] = words;
       const found = await (shell === "bash"
         ? bashReplies({ line, replaced }, complete)
         : complete(words));
-      // Scripts saved from earlier releases pass no --shell, and insert candidates without quoting
-      // them.
-      writeLines(shell === undefined ? found.filter(isPlainWord) : found);
+      writeLines(found);
     });
 }
 

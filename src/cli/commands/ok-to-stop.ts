@@ -95,7 +95,7 @@ async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit
       for (const failure of outcome.failures) say(failure);
       return fail(
         "unavailable",
-        `no ${shutdown ? "member" : "leader"} responds, or it runs an earlier release. See keyhold status`,
+        `no ${shutdown ? "member" : "leader"} responds. See keyhold status`,
       );
   }
 }

@@ -1,4 +1,4 @@
-import { type Command, Option } from "commander";
+import type { Command } from "commander";
 import { type OptionSpec, options } from "../../settings/options.ts";
 import { examples } from "../terminal/messages.ts";
 
@@ -24,9 +24,7 @@ export function withNodeOptions(command: Command): Command {
     if (spec.kind === "secret") continue;
     const argument = spec.kind === "boolean" ? "" : ` <${placeholder(spec)}>`;
     const shown = spec.default === "" || spec.kind === "boolean" ? "" : `, default ${spec.default}`;
-    const { flag, env } = spec.preferred ?? spec;
-    command.option(flag + argument, `${spec.description} (${env}${shown})`);
-    if (flag !== spec.flag) command.addOption(new Option(spec.flag + argument).hideHelp());
+    command.option(spec.flag + argument, `${spec.description} (${spec.env}${shown})`);
   }
   return command;
 }

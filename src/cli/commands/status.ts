@@ -178,8 +178,6 @@ function rowOf({
   if (own === undefined)
     return [id, shownRole, null, null, lagEntries, null, null, version, apiUrl, null];
   const full = `${Math.round((100 * own.stateBytes) / own.stateBytesMax)}%`;
-  // Releases before 0.2.0 do not report their version.
-  const release = own.version ?? "0.1.0";
   return [
     id,
     shownRole,
@@ -190,6 +188,6 @@ function rowOf({
     full,
     version,
     apiUrl,
-    release,
+    own.version,
   ];
 }

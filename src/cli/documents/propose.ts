@@ -42,7 +42,6 @@ export async function propose(
 ): Promise<Exit> {
   const earlier = amend === undefined ? undefined : await findPending(client, amend);
   if (typeof earlier === "string") return earlier;
-  // Sent again, instead of with `keepRollout`, which nodes before 0.4.0 reject.
   const kept = dropRollout || rollout !== undefined ? undefined : earlier?.rollout;
   if (kept !== undefined && (changes.length > 1 || changes.some((one) => "delete" in one)))
     return fail(
@@ -52,11 +51,14 @@ export async function propose(
   const options = defined({
     comment:
       comment ?? earlier?.comment ?? earlier?.changes[0]?.proposed.entry?.comment ?? undefined,
-    rollout: rollout ?? kept,
+    rollout,
   });
   const done = await (earlier === undefined
     ? client.config.requests.propose(changes, options)
-    : client.config.requests.amend(earlier, changes, options));
+    : client.config.requests.amend(earlier, changes, {
+        ...options,
+        keepRollout: kept !== undefined,
+      }));
   if (!done.ok) return failWith("proposing the changes", done.error);
   const { id, warnings } = done.value;
   if (kept !== undefined) say("Kept the proposed rollout. To remove it, add --drop-rollout.");

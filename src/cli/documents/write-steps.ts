@@ -162,11 +162,9 @@ async function writeGroup(writer: Writer, steps: readonly Step[]): Promise<Stopp
     return undefined;
   }
   const only = steps.length === 1 ? steps[0] : undefined;
-  // The encoded request can exceed the limit although its values do not, and a cluster in an
-  // upgrade may lack transactions.
-  if (done.error.code !== "too_large" && done.error.code !== "upgrade_in_progress") {
+  // The encoded request can exceed the limit although its values do not.
+  if (done.error.code !== "too_large")
     return { subject: only?.key ?? "applying the changes", error: done.error };
-  }
   if (only !== undefined) {
     const revision = await writeAlone(writer, only);
     if (!revision.ok) return { subject: only.key, error: revision.error };

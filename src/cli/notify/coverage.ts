@@ -11,15 +11,8 @@ export type Coverage = {
 
 export function coverageOf(
   prefixes: readonly string[],
-  {
-    grants,
-    hasRules,
-  }: {
-    /** Undefined if authentication is off. */
-    readonly grants: readonly Grant[] | undefined;
-    /** Whether the nodes can send the changes of a prefix's policies and schemas. */
-    readonly hasRules: boolean;
-  },
+  /** Undefined if authentication is off. */
+  grants: readonly Grant[] | undefined,
 ): Coverage {
   const targets: WatchTarget[] = [];
   const gaps: string[] = [];
@@ -31,11 +24,9 @@ export function coverageOf(
     gaps.push(`${lacks}, so ${share === "none" ? "no" : "only some"} ${what} there are reported.`);
   };
   for (const prefix of prefixes) {
-    add(prefix, "changes", hasRules ? { rules: true } : {});
+    add(prefix, "changes", { rules: true });
     add(stagedRoot + prefix, "change requests");
   }
-  if (!hasRules)
-    gaps.push("Changes of policies and schemas are not reported until the nodes are upgraded.");
   return { targets, gaps };
 }
 

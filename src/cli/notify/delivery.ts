@@ -4,11 +4,11 @@ import { createHash } from "node:crypto";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import { isSensitive, sensitivePrefixesOf } from "../../isomorphic/access/sensitive.ts";
+import { isSensitive } from "../../isomorphic/access/sensitive.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import { maskedNotice } from "../cluster/masking.ts";
 import { pause } from "../cluster/standby.ts";
-import { consoleFragment, isRuleReport, type Notification, type Report } from "./notifications.ts";
+import { consoleFragment, type Notification, type Report } from "./notifications.ts";
 import { type RetryOptions, retry } from "./retry.ts";
 import { slackIntervalMs, slackMessage } from "./slack.ts";
 import { type ValueSource, withValues } from "./values.ts";
@@ -25,10 +25,6 @@ export type DeliveryOptions = RetryOptions & {
 };
 
 export type DatedReport = Report & { readonly revision: number; readonly wallTimeMs: number };
-
-/** How receivers reject a `type` that they do not know. A 5xx status may be an outage. */
-const unknownTypeStatuses = [400, 422];
-const unknownTypeAttempts = 3;
 
 export class Delivery {
   readonly #options: DeliveryOptions;
@@ -71,18 +67,9 @@ export class Delivery {
   }
 
   async #toWebhook(report: DatedReport): Promise<number> {
-    let rejections = 0;
-    await this.#retry(report, async () => {
-      const notification = at(await this.#notificationsOf([report]), 0);
-      // A receiver that was written for 0.3.0 would otherwise hold up all later messages.
-      const type = rejections < unknownTypeAttempts ? report.type : "config.changed";
-      const posted = await this.#post([report], { ...notification, type });
-      const status = posted.ok ? undefined : posted.error.status;
-      if (isRuleReport(report) && unknownTypeStatuses.includes(status ?? 0))
-        if (++rejections === unknownTypeAttempts)
-          this.#options.say(`The receiver may not know ${type}. Sending it as config.changed.`);
-      return posted;
-    });
+    await this.#retry(report, async () =>
+      this.#post([report], at(await this.#notificationsOf([report]), 0)),
+    );
     return 1;
   }
 
@@ -130,7 +117,7 @@ export class Delivery {
     const { client, say } = this.#options;
     const policies = await client.config.policies.usage({ signal: this.#over });
     if (policies.ok) {
-      const prefixes = sensitivePrefixesOf(policies.value);
+      const prefixes = policies.value.sensitivePrefixes;
       return (key) => isSensitive(stagedRoot + key, prefixes);
     }
     if (!this.#over.aborted) say(maskedNotice(policies.error));

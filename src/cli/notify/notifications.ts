@@ -122,10 +122,6 @@ export function reportsOf(events: readonly ConfigEvent[], context: Context): rea
   return [...reports.values()].sort((a, b) => Number(!a.request) - Number(!b.request));
 }
 
-export function isRuleReport({ type }: Pick<Report, "type">): boolean {
-  return type === "policy.changed" || type === "schema.changed";
-}
-
 /** For a staged key, this is the change that it proposes. */
 function changeOf(event: ConfigEvent, { deletedBy }: Context): Change {
   const isStaged = event.key.startsWith(stagedRoot);

@@ -25,13 +25,6 @@ type SaveFlags = KeyFlags & {
   readonly timeout: number;
 };
 
-/** Why a node that serves the keys may not serve a full snapshot. */
-const fallbackReasons: Readonly<Record<string, string>> = {
-  permission_denied:
-    "A full snapshot requires reading everything and managing identity, as the role admin allows",
-  not_found: "The node runs an earlier release, which has no full snapshots",
-};
-
 /**
  * Verifies the snapshot while downloading it, and gives the file its name only once it is complete
  * and synced.
@@ -46,10 +39,8 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
   if (!keys.ok) return fail("usage", keys.error);
   const request = { isStale: flags.stale === true, timeoutMs: flags.timeout, tls: tls.value };
   let download = await fetchSnapshot(connection, { ...request, isFull: flags.keysOnly !== true });
-  const fallback =
-    download.ok || flags.keysOnly === true ? undefined : fallbackReasons[download.error.code];
-  if (fallback !== undefined)
-    download = await fetchSnapshot(connection, { ...request, isFull: false });
+  const isDenied = !download.ok && download.error.code === "permission_denied" && !flags.keysOnly;
+  if (isDenied) download = await fetchSnapshot(connection, { ...request, isFull: false });
   if (!download.ok) return failWith("snapshot download", download.error);
   const draft = `${file}.${process.pid}.part`;
   let handle: FileHandle | undefined;
@@ -72,9 +63,9 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
     say(
       `${isPiped ? "Standard output" : file}: ${summaryOf(contents)} ${keys.value === undefined ? "Not encrypted" : `Encrypted with key ${keys.value.keyId}`}.`,
     );
-    if (fallback !== undefined)
+    if (isDenied)
       say(
-        `Warning: it has the keys only, without tokens, roles, jobs, history or the audit log. ${fallback}.`,
+        "Warning: it has the keys only, without tokens, roles, jobs, history or the audit log. A full snapshot requires reading everything and managing identity, as the role admin allows.",
       );
     if (request.isStale) say(await staleWarning(client, connection.endpoints, contents.head));
     return "ok";

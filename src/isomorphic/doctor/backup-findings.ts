@@ -73,7 +73,6 @@ export function rivalFindings({ backups }: ClusterView): readonly Finding[] {
 }
 
 export function leftoverFindings({ members }: ClusterView): readonly Finding[] {
-  // Older nodes do not report this field.
   const holders = members.filter(({ own }) => (own?.recoverySettings?.length ?? 0) > 0);
   const settings = [...new Set(holders.flatMap(({ own }) => own?.recoverySettings ?? []))];
   if (settings.length === 0) return [];

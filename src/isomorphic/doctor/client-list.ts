@@ -97,7 +97,6 @@ export function fallbackText({ fallback }: ClientRejection): string {
 export const incompleteText = "rejects the config as a whole, or more keys than it lists";
 
 export function missingText({ node, reason }: MissingMember): string {
-  const causes = { too_old: "runs a release before 1.3.0", refused: "responded with an error" };
-  const cause = reason === "unreachable" ? "did not respond" : causes[reason];
+  const cause = reason === "unreachable" ? "did not respond" : "responded with an error";
   return `${node} ${cause}, so its clients are not listed`;
 }

@@ -86,8 +86,6 @@ function okFinding(what: string): Finding {
 }
 
 function unlistedFindings({ code, detail }: ListFailure): readonly Finding[] {
-  // Nodes of earlier releases list no clients.
-  if (code === "not_found") return [];
   if (code === "permission_denied")
     return [okFinding("clients were not checked: that needs read:config")];
   if (code === "rate_limited")

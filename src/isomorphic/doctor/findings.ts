@@ -39,7 +39,6 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const learners = members.filter(
     (member) => member.kind === "learner" && !namesakes.flat().includes(member),
   );
-  // Older nodes do not report this field.
   const expiring = members.filter(
     ({ own }) => (own?.certificateDaysLeft ?? certificateDaysMin) < certificateDaysMin,
   );
@@ -277,7 +276,6 @@ function foreignNodes({ foreign = [], members, reported }: ClusterView): readonl
       url,
       owner: `${clusterId} with store ${storeId}`,
     })),
-    // Older nodes do not report this field.
     ...[reported, ...members.map(({ own }) => own)]
       .flatMap((status) => status?.foreignPeers ?? [])
       .map(({ id, clusterId, peerUrl }) => ({ id, clusterId, url: peerUrl, owner: clusterId })),
@@ -330,7 +328,6 @@ function divergedFinding(id: string): Finding {
  * leader is the suspect.
  */
 function mismatchFindings({ members }: ClusterView): readonly Finding[] {
-  // Older nodes do not report this field.
   const reports = members.flatMap(({ id, own }) =>
     own?.stateMismatch && own.diverged !== true ? [{ id, ...own.stateMismatch }] : [],
   );

@@ -13,7 +13,7 @@ const outcomes: Readonly<Record<JobRunRecord["outcome"], string>> = {
   interrupted: "interrupted",
 };
 
-/** The cluster records a cancelled run as failed, because released SDKs know no other outcome. */
+/** The cluster records a cancelled run as failed. */
 export function outcomeText({ outcome, cancelled }: JobRunRecord): string {
   return cancelled ? "cancelled" : outcomes[outcome];
 }
@@ -103,8 +103,6 @@ function unlistedFindings(error: {
   readonly code: string;
   readonly detail: string;
 }): readonly Finding[] {
-  // Nodes of earlier releases have no jobs.
-  if (error.code === "not_found") return [];
   if (error.code === "permission_denied")
     return [{ level: "ok", what: "jobs were not checked: that needs read:lock", help: "" }];
   return [

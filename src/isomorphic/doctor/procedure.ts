@@ -436,7 +436,7 @@ function seenByNodes({ waiting, reported }: Situation): SeenBackup | undefined {
 function hiddenNodes({ stores, failed }: Situation): readonly string[] {
   const known = stores.map(({ best }) => best.clusterId);
   const peers = stores
-    .flatMap(({ nodes }) => nodes.flatMap(({ status }) => status.foreignPeers ?? []))
+    .flatMap(({ nodes }) => nodes.flatMap(({ status }) => status.foreignPeers))
     .filter(({ clusterId }) => !known.includes(clusterId));
   return [
     ...new Set([

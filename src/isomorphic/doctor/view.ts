@@ -40,10 +40,7 @@ export type ClusterView = {
   readonly voters: number;
   /** It includes the nodes at the endpoints that are no members yet. */
   readonly notReady: readonly NotReady[];
-  /**
-   * As the leader sees them, or another node if there is none. Undefined if its release has no
-   * scheduled backups.
-   */
+  /** As the leader sees them, or another node if there is none. Undefined if they cannot be read. */
   readonly backups?: BackupStatus | undefined;
   /** The nodes of other clusters or stores. */
   readonly foreign?: readonly RunningNode[];
@@ -57,9 +54,6 @@ export type ClusterView = {
 /** Why no member showed its status. `atLimit` has a sentence for each node that is at a limit. */
 export type NoView = StatusError &
   Pick<ClusterView, "notReady"> & { readonly atLimit: readonly string[] };
-
-/** For a leader of a release up to 1.2.0, which does not say who lags. */
-const lagMax = 1_000;
 
 /** Surveys the nodes, and views the store that they serve. Fails if no member responds. */
 export async function viewOf(
@@ -130,7 +124,7 @@ export function viewFrom(
     const own = statuses.find(({ nodeId }) => nodeId === member.id);
     const limit = limits?.get(member.apiUrl);
     const behind =
-      (own ?? limit) && leaderId !== null ? whyBehind(own, member, leaderId, leader) : undefined;
+      (own ?? limit) && leaderId !== null ? whyBehind(own, member, leaderId) : undefined;
     return {
       ...member,
       lagEntries: lagOf(member, own),
@@ -178,30 +172,21 @@ function lagOf(
  */
 function whyBehind(
   own: ClusterStatus | undefined,
-  { matchIndex, lagging }: ClusterStatus["members"][number],
+  { lagging }: ClusterStatus["members"][number],
   leaderId: string,
-  leader: ClusterStatus | undefined,
 ): string | undefined {
   if (own?.leaderId === null) return "follows no leader";
   if (own && own.leaderId !== leaderId) return `does not follow the leader ${leaderId}`;
   if (own?.quarantined) return "is quarantined";
   if (lagging !== undefined)
     return lagging ? "is too slow to store the leader's entries" : undefined;
-  if (own !== undefined && isBehind(own)) return "is behind the leader";
-  if (leader === undefined) return undefined;
-  const missing = leader.commitIndex - Math.max(matchIndex ?? 0, own?.appliedIndex ?? 0);
-  return missing > lagMax ? `is more than ${lagMax} entries behind the leader` : undefined;
+  return own !== undefined && isBehind(own) ? "is behind the leader" : undefined;
 }
 
-/** What the cluster requires of a new node. Older nodes report only their own authentication. */
+/** What the cluster requires of a new node. */
 export function requirementsOf({ reported, members }: ClusterView): readonly Protection[] {
   const statuses = [reported, ...members.flatMap(({ own }) => own ?? [])];
-  return protectionsIn(
-    statuses.flatMap(
-      ({ clusterRequires, requiresAuthentication }) =>
-        clusterRequires ?? (requiresAuthentication === true ? ["authentication"] : []),
-    ),
-  );
+  return protectionsIn(statuses.flatMap(({ clusterRequires }) => clusterRequires));
 }
 
 /** How many more voters can fail before the quorum is lost. Negative if it is lost already. */

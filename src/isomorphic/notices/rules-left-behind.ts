@@ -22,9 +22,6 @@ const kinds: Readonly<Record<string, Parameters<typeof governs>[0]>> = {
   keptMsMax: "retention",
 };
 
-/** The caller may not see these rules, or the node is too old to show them. */
-const hiddenCodes = ["permission_denied", "not_found", "invalid_request"];
-
 /**
  * Returns a warning for each policy and schema, among those that the caller may see. A rule is not
  * left behind if an equal or stricter one governs the copy.
@@ -41,7 +38,7 @@ export async function rulesLeftBehind(
   ]);
   return reads.flatMap((read, index) => {
     if (read.ok) return warningsOf(read.value, copies);
-    if (hiddenCodes.includes(read.error.code)) return [];
+    if (read.error.code === "permission_denied") return [];
     return `${index === 0 ? "Policies" : "Schemas"} do not follow a key, and reading them failed (${read.error.code}).`;
   });
 }
@@ -80,7 +77,7 @@ function isAsStrict(setting: unknown, rule: Rule): boolean {
 async function policyRules(client: KeyholdClient): Promise<Rules> {
   const read = await client.config.policies.usage(lookup);
   if (!read.ok) return read;
-  const { items, sensitivePrefixes = [], protectedPrefixes = [] } = read.value;
+  const { items, sensitivePrefixes, protectedPrefixes } = read.value;
   return ok([
     ...items.flatMap(({ prefix, policy }) =>
       policyDifferences(policy, undefined).map(({ rule, before }) => ({

@@ -73,7 +73,7 @@ export function decided(
 }
 
 /** Whether a staged change is more than its value: it has other changes with it, or a rollout. */
-export function needsWholeChangeRequest(staged: ConfigRecord): boolean {
+function needsWholeChangeRequest(staged: ConfigRecord): boolean {
   const { size, rollout } = reviewOf(staged);
   return size > 1 || rollout !== undefined;
 }

@@ -17,7 +17,7 @@ export function viewJob(
   const { schedule, missed, trigger, paused, skipped } = job;
   const runs = job.runs.map((run) => viewRun(state, name, run));
   const legacyKey = readLegacyKey(state.tables, name)?.key ?? null;
-  // Released SDKs know no triggers, but they start any tick that is shown as a retry.
+  // A scheduler starts any tick that is shown as a retry, so a trigger is shown as one.
   const retry = trigger === undefined ? job.retry : ({ ...trigger, triggered: true } as const);
   // They first try to rerun the highest tick. A pause rejects that, so they would never get further.
   const highest = highestOf(runs);

@@ -30,7 +30,7 @@ export type RunRecord = {
     readonly error: string | null;
     /** Whether an interrupted run still had its lock at its end. From cluster version 9 on. */
     readonly handedOver?: boolean;
-    /** An operator ended it. Its outcome is `failed`, which no released SDK runs again. */
+    /** An operator ended it. Its outcome is `failed`, so no scheduler runs it again. */
     readonly cancelled?: true;
   } | null;
   /** `locks.once` ran it. */

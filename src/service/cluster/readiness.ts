@@ -1,5 +1,6 @@
 /** The checks behind `/readyz`, with advice for an operator. */
 import { memberName } from "../../base/member-name.ts";
+import { clusterVersionMin } from "../../machine/versions.ts";
 import { wantedRole } from "../../raft/registered-ids.ts";
 import type { NodeStatus } from "../types.ts";
 
@@ -18,6 +19,7 @@ export const notReadyReasons = [
   "diverged",
   "quarantined",
   "joining",
+  "old_members",
   "shutting_down",
 ] as const;
 
@@ -39,6 +41,7 @@ type Status = Pick<
   | "leaderId"
   | "commitIndex"
   | "appliedIndex"
+  | "clusterVersion"
   | "isRaisingVersion"
   | "isBehind"
   | "snapshotReceiving"
@@ -107,12 +110,39 @@ function fails(reason: Failure["reason"], detail: string): Outcome {
 
 /** `isFollowing` is false if another check fails, which then explains why the node is behind. */
 function appliedOutcome(status: Status, isFollowing: boolean): Outcome {
-  if (status.isRaisingVersion && status.leaderId !== null)
-    return fails("apply_lag", "the only member has not applied its cluster version yet");
   const lag = status.commitIndex - status.appliedIndex;
   const behind = `${lag} entries behind commit, at most ${readyLagMax} allowed`;
   if (lag > readyLagMax) return fails("apply_lag", behind);
-  return status.isBehind && isFollowing ? fails("behind", behindDetail(status)) : passes(behind);
+  if (!isFollowing) return passes(behind);
+  if (status.isBehind) return fails("behind", behindDetail(status));
+  if (status.isRaisingVersion) return fails("apply_lag", raisingDetail(status));
+  const advice = oldMembersAdvice(status);
+  return advice === undefined ? passes(behind) : fails("old_members", advice);
+}
+
+/** A leader of 1.3.0 waits for every member to publish its version. */
+function raisingDetail({ clusterVersion, leaderId, nodeId }: Status): string {
+  const waiting = `the leader has not raised the cluster version from ${clusterVersion} yet`;
+  return leaderId === nodeId
+    ? waiting
+    : `${waiting}. If that lasts, a member has never run: start it, or remove it with keyhold member remove`;
+}
+
+/** Advice for an operator if members keep the cluster below the version from which this node serves. */
+export function oldMembersAdvice({
+  nodeId,
+  clusterVersion,
+  members,
+}: Pick<NodeStatus, "nodeId" | "clusterVersion" | "members">): string | undefined {
+  const old = members.filter(
+    ({ id, version }) => id !== nodeId && version !== null && version < clusterVersionMin,
+  );
+  if (clusterVersion >= clusterVersionMin || old.length === 0) return undefined;
+  return (
+    `this node rejects writes until every member runs 1.3.0 or later, and waits for ${old.map(({ id }) => id).join(", ")}. ` +
+    "Upgrade the whole cluster to 1.3.0 first, or stop all nodes and start them on this release. " +
+    "If a member is permanently lost, remove it with keyhold member remove"
+  );
 }
 
 function behindDetail({ leaderId, snapshotReceiving }: Status): string {

@@ -12,12 +12,7 @@
 import { memberName } from "../../base/member-name.ts";
 import type { Membership, NodeId } from "../../raft/types.ts";
 
-/** A node before 0.5.0 is `refusing` if its API port is closed: by its stop, or by a firewall. */
-export type MemberState = "running" | "stopping" | "refusing" | "unreachable";
-
-export function describeRefusal(id: string, apiUrl: string | undefined): string {
-  return `${id} counts as stopping, because its API URL ${apiUrl} refuses connections`;
-}
+export type MemberState = "running" | "stopping" | "unreachable";
 
 /** What the leader knows about the members. */
 type VoterHealth = Pick<Membership, "voters" | "votersOutgoing"> & {

@@ -56,7 +56,7 @@ export async function purgeVersions(
     if (done.ok) purged += done.value.purged;
     return done.ok ? ok(null) : done;
   };
-  // An empty purge checks the permissions and the cluster version, and brings this node up to date.
+  // An empty purge checks the permissions, and brings this node up to date.
   const allowed = await erase([]);
   if (!allowed.ok) return allowed;
   const values = revisions === null ? ok(null) : await chosenValues(call, key, revisions);

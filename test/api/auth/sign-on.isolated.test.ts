@@ -1,11 +1,9 @@
 /** Whom a JWT stands for with single sign-on. test/api/ui has the flows against a real provider. */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { signOnSinceVersion } from "../../../src/machine/versions.ts";
 import { JwtVerifier } from "../../../src/security/jwt/verifier.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { send } from "../../kit/api/harness.ts";
-import { until } from "../../kit/until.ts";
 import { newProvider, provider, rules, signOnRules } from "../../src/security/jwt/provider.ts";
 
 const ci = newProvider("one");
@@ -41,7 +39,6 @@ beforeAll(async () => {
     { wallTimeMs: Date.now, onRejected: () => undefined },
   );
   guarded = await startGuardedApi({ verifyJwt: (token) => verifier.verify(token) });
-  await until(() => guarded.on.service.status().clusterVersion >= signOnSinceVersion);
   admin = connect(guarded.admin);
   const verbs = ["read", "write", "delete"] as const;
   unwrap(await admin.identity.putRole("editor", [{ kind: "config", verbs, prefix: "" }]));
@@ -88,10 +85,9 @@ test("a person with a new name, or with a token, still cannot approve their own 
   const renamed = editor("2", "new@example.org").config;
   expect([
     codeOf(await renamed.requests.approve(request)),
-    codeOf(await renamed.staged.approve("prod/renamed", request)),
     codeOf(await connect(token).config.requests.approve(request)),
     codeOf(await renamed.requests.withdraw(request)),
-  ]).toEqual(["approval_required", "approval_required", "approval_required", "ok"]);
+  ]).toEqual(["approval_required", "approval_required", "ok"]);
 });
 
 test("two people with one name and one group are two", async () => {

@@ -80,8 +80,8 @@ const cases: readonly (readonly [what: string, inDocument: unknown, decides: unk
   ["the shortest TTL", schema("TtlMs", "minimum"), machine.leaseTtlMsMin],
   ["the longest TTL", schema("TtlMs", "maximum"), machine.leaseTtlMsMax],
   ["the longest wait", schema("WaitMs", "maximum"), machine.waitMsMax],
-  ["how long an acquire is held", parameter("HoldMs", "maximum"), options.acquireHoldMsMax.max],
-  ["that, by default", parameter("HoldMs", "default"), options.acquireHoldMsMax.default],
+  ["how long an acquire is held", parameter("HoldMs", "maximum"), options.longPollMsMax.max],
+  ["that, by default", parameter("HoldMs", "default"), options.longPollMsMax.default],
   [
     "leases of a keepalive",
     schema("LeaseKeepalive", "properties", "leaseIds", "maxItems"),

@@ -36,7 +36,7 @@ let api: TestApi;
 beforeAll(async () => {
   // Keeps long polls short.
   api = await startApi({
-    limits: { requestTimeoutMs: 500, acquireHoldMsMax: 5 },
+    limits: { requestTimeoutMs: 500, longPollMsMax: 5 },
     watch: { futureWaitMs: 5 },
     etcdApi: true,
   });

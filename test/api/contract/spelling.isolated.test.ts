@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";
@@ -86,12 +86,4 @@ test("a value that fits the limit only when it is respelled is accepted", async 
   await batch([putOf("a", one(2_000)), putOf("b", `{"a":${one(600)}}`)], small);
   await ask("PATCH", "config/b", `{"b":${one(600)}}`, small);
   expect([await stored("a", small), await stored("b", small)]).toEqual(["1", '{"a":1,"b":1}']);
-});
-
-test("during a rolling upgrade, a node respells as the older nodes do", async () => {
-  const status = api.service.status();
-  using _older = vi.spyOn(api.service, "status").mockReturnValue({ ...status, clusterVersion: 5 });
-  await batch([putOf("mixed", '{"a":1.0}')]);
-  await ask("PATCH", "config/mixed", '{"b":2.0}');
-  expect(await stored("mixed")).toBe('{"a":1,"b":2}');
 });

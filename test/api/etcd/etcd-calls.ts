@@ -1,13 +1,9 @@
 // Calls `/v3` as an etcd client does. In requests, text in angle brackets stands for its base64.
-import { commandSinceVersion } from "../../../src/machine/commands/table.ts";
 import { type StartOptions, startApi, type TestApi } from "../../kit/api/harness.ts";
-import { until } from "../../kit/until.ts";
 
-/** Starts a node with the etcd-compatible API, at a cluster version that supports transactions. */
-export async function startEtcdApi(options: StartOptions = {}): Promise<TestApi> {
-  const api = await startApi({ ...options, etcdApi: true });
-  await until(() => api.service.status().clusterVersion >= commandSinceVersion.transaction);
-  return api;
+/** Starts a node with the etcd-compatible API. */
+export function startEtcdApi(options: StartOptions = {}): Promise<TestApi> {
+  return startApi({ ...options, etcdApi: true });
 }
 
 /** The status, and the message without the ids in its header. */

@@ -58,23 +58,6 @@ test("a range delete includes a key that is created just before it commits", asy
   expect(await call("/kv/range", under("race"))).not.toHaveProperty("count");
 });
 
-test("before the cluster version has risen, a range delete removes up to 64 keys", async () => {
-  const tooOld = async () => ({
-    ok: false,
-    error: { kind: "upgradeInProgress", needs: 6, clusterVersion: 5 },
-  });
-  await fill("old", 80);
-  onNextCommand(tooOld);
-  expect(await call("/kv/deleterange", under("old"))).toMatchObject({
-    code: 3,
-    error: expect.stringMatching(/80 keys.* 64/),
-  });
-  onNextCommand(tooOld);
-  expect(await call("/kv/deleterange", { key: "<old/1>", range_end: "<old/2>" })).toMatchObject({
-    deleted: "11",
-  });
-});
-
 test("a range delete whose previous values do not fit in a response deletes nothing", async () => {
   const value = Buffer.alloc(1_000_000).toString("base64");
   for (let i = 0; i < 5; i++) await call("/kv/put", { key: `<large/${i}>`, value });

@@ -122,7 +122,7 @@ test("a node that sheds everything else still serves renewals, releases and oper
   });
   for (const path of ["/readyz", "/v1/cluster", "/v1/identity/tokens"])
     expect((await send(api, "GET", path)).status, path).toBe(200);
-  expect((await send(api, "GET", "/metrics")).text).toMatch(/^keyhold_requests_shed\S* 3$/m);
+  expect((await send(api, "GET", "/metrics")).text).toMatch(/^keyhold_requests_shed_total\S* 3$/m);
 });
 
 test("a batch of up to 4 KiB passes the queue for bulk work", async () => {

@@ -62,7 +62,7 @@ test("300 values that lack one byte take a bounded amount of memory, and honest 
     );
     most = Math.max(most, await gauge(running, "keyhold_bodies_unfinished_bytes"));
   }
-  while ((await gauge(running, "keyhold_bodies_ended")) < 280) await delay(20);
+  while ((await gauge(running, "keyhold_bodies_ended_total")) < 280) await delay(20);
   expect([...statuses].sort()).toEqual([200, 201]);
   expect(most).toBeGreaterThan(MIB);
   expect(most).toBeLessThanOrEqual(limits.unfinishedBytesMax);

@@ -83,7 +83,7 @@ test("thirty clients that pipeline lists and read nothing take a bounded amount 
   expect(most).toBeGreaterThan(0);
   // One response may exceed the limit.
   expect(most).toBeLessThanOrEqual(responses.sendingBytesMax + pageBytes + 2_000);
-  expect(await gauge("keyhold_answers_cut")).toBeGreaterThan(0);
+  expect(await gauge("keyhold_answers_cut_total")).toBeGreaterThan(0);
   expect(api.service.status().term).toBe(term);
   // This excludes the kernel's buffers.
   expect(bytesKept() - before).toBeLessThan(100 * MIB);
@@ -128,13 +128,13 @@ test("a client that reads nothing of a response for too long is disconnected and
   });
   slow.resume();
   const closed = new Promise<void>((resolve) => silent.once("close", () => resolve()));
-  while ((await gauge("keyhold_answers_cut")) === 0) await delay(50);
+  while ((await gauge("keyhold_answers_cut_total")) === 0) await delay(50);
   // A paused socket does not see its end.
   silent.resume();
   await closed;
   while (bytes <= pageBytes && !slow.destroyed) await delay(10);
   expect(bytes).toBeGreaterThan(pageBytes);
-  expect(await gauge("keyhold_answers_cut")).toBe(1);
+  expect(await gauge("keyhold_answers_cut_total")).toBe(1);
   expect(
     api.logged.filter(({ fields }) => "code" in fields && fields.code === "slow_consumer"),
   ).toHaveLength(1);

@@ -148,11 +148,6 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   rejectChangeRequest: () => decideTwice("reject"),
   withdrawChangeRequest: () => decideTwice("withdraw"),
   refreshChangeRequest: () => decideTwice("refresh"),
-  approveChange: async () => {
-    const { modRevision } = (await ask({ method: "PUT", path: "/v1/config/_staged/k", body: {} }))
-      .body;
-    await twice({ ...samples.approveChange, body: { revision: modRevision } });
-  },
   breakLock: () => twice(samples.breakLock),
   putRole: () => twice(samples.putRole),
   putPrincipal: () => twice(samples.putPrincipal),

@@ -1,7 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { changeRequestsSinceVersion } from "../../../src/machine/versions.ts";
-import { until } from "../../kit/until.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
 
@@ -12,8 +10,7 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
   let cyClient: KeyholdClient;
   beforeAll(async () => {
     site = await startConsole();
-    const { service, url } = site.api.on;
-    await until("the version", () => service.status().clusterVersion >= changeRequestsSinceVersion);
+    const { url } = site.api.on;
     cyToken = await site.api.principal(
       [
         { kind: "config", verbs: ["read"], prefix: "staging/" },

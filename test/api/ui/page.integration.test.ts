@@ -5,9 +5,9 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { readPages } from "../../../src/server/read-pages.ts";
 import { call } from "../../cluster/rest.ts";
 import { startGuardedApi } from "../../kit/api/guarded-api.ts";
-import { TestCluster } from "../../kit/test-cluster.ts";
 import { projectRoot } from "../../kit/project-root.ts";
-import { type TestNode } from "../../kit/test-node.ts";
+import { TestCluster } from "../../kit/test-cluster.ts";
+import type { TestNode } from "../../kit/test-node.ts";
 import { findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
 
 const views = ["cluster", "config/app/pool", "locks", "leases", "live", "access"] as const;

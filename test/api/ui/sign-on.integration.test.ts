@@ -15,7 +15,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { beginSignOn, finishSignOn } from "../../../src/isomorphic/access/sign-on.ts";
-import { signOnSinceVersion } from "../../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { hasNginx, startNginx } from "../../kit/nginx.ts";
 import { freePorts } from "../../kit/ports.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";
@@ -73,7 +73,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("single sign-on", () => {
     admin = createClient({ endpoints: cluster.urls, token, requestTimeoutMs: 60_000 });
     await until("the token is valid", async () => (await admin.identity.whoami()).ok);
     await until("groups apply", async () => {
-      return unwrap(await admin.cluster.status()).clusterVersion >= signOnSinceVersion;
+      return unwrap(await admin.cluster.status()).clusterVersion >= clusterVersionSupported;
     });
     const verbs = ["read", "write", "delete"] as const;
     unwrap(await admin.identity.putRole("editor", [{ kind: "config", verbs, prefix: "" }]));

@@ -230,7 +230,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
       "ls prod/web/",
       `history ${key} --diff ${modRevision}`,
       "history prod/web/",
-      "staged ls",
+      "ls _staged/",
       "diff - --prefix prod/web/",
       "get test/ref --resolve -o table",
     ]) {

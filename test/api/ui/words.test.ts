@@ -1,16 +1,20 @@
 /** The web UI's text and layout logic, without a browser. */
+
 import { describe, expect, test } from "vitest";
 import { healthOf, leaderOf, type NodeView } from "../../../api/ui/health.ts";
 import { pretty } from "../../../api/ui/json-text.ts";
 import { ratesBetween, sampleOf } from "../../../api/ui/rates.ts";
 import { failedWrite } from "../../../api/ui/words.ts";
+import { ordinaryStatus } from "../../kit/status.ts";
 
 describe("the health of a cluster", () => {
   const node = (id: string, role: "leader" | "follower" | "away", term = 4): NodeView => {
     const status =
       role === "away"
         ? null
-        : ({ role, term, quarantined: false, members: [] } as NonNullable<NodeView["status"]>);
+        : ({ ...ordinaryStatus, role, term, quarantined: false, members: [] } as NonNullable<
+            NodeView["status"]
+          >);
     return { id, kind: "voter", apiUrl: "", status };
   };
   const cases = [
@@ -60,7 +64,7 @@ describe("the health of a cluster", () => {
   test("a quarantined node does not count as a voter", () => {
     const recovering = {
       ...node("n3", "follower"),
-      status: { quarantined: true, role: "follower" },
+      status: { ...ordinaryStatus, quarantined: true, role: "follower" },
     } as NodeView;
     expect(healthOf([node("n1", "leader"), node("n2", "follower"), recovering]).headline).toBe(
       "One more failure loses the quorum",
@@ -70,7 +74,7 @@ describe("the health of a cluster", () => {
   test("a node that responds but follows no leader does not count either", () => {
     const cutOff = {
       ...node("n3", "follower"),
-      status: { leaderId: null, role: "preCandidate" },
+      status: { ...ordinaryStatus, leaderId: null, role: "preCandidate" },
     } as NodeView;
     expect(healthOf([node("n1", "leader"), node("n2", "follower"), cutOff]).advice).toBe(
       "2 of 3 voters are available. n1 is the leader in term 4. Start or reconnect n3, or replace it.",
@@ -94,8 +98,8 @@ test("rates cover the time between two scrapes, and a lock wait is not a slow wr
 keyhold_http_request_duration_seconds_sum{method="PUT",route="/v1/config/{key}",status="200"} ${seconds}
 keyhold_http_request_duration_seconds_count{method="PUT",route="/v1/config/{key}",status="200"} ${writes}
 keyhold_http_request_duration_seconds_sum{method="POST",route="/v1/locks/{name}/acquire",status="200"} ${9 * writes}
-keyhold_log_writes ${2 * writes}
-keyhold_log_write_seconds ${writes / 100}
+keyhold_log_writes_total ${2 * writes}
+keyhold_log_write_seconds_total ${writes / 100}
 nodejs_eventloop_lag_p99_seconds 0.012`;
   const before = sampleOf(metrics(10, 1), 0);
   expect(ratesBetween(before, sampleOf(metrics(20, 1.05), 2_000))).toEqual({

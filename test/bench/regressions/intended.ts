@@ -10,18 +10,4 @@ export type Intended = {
   readonly reason: string;
 };
 
-export const intendedDifferences: readonly Intended[] = [
-  {
-    release: "a1f7e72d",
-    programs: [
-      "delete-prefix-burst-one-0ms-1x",
-      "delete-prefix-burst-one-20ms-10x",
-      "delete-prefix-burst-many-0ms-10x",
-    ],
-    measure: "connections",
-    // A full pool of connections at each of three nodes.
-    atMost: 200,
-    reason:
-      "Each prefix delete in flight needs a connection. 0.6.0 sends one at a time or blocks its process, and finishes fewer.",
-  },
-];
+export const intendedDifferences: readonly Intended[] = [];

@@ -13,12 +13,14 @@ const usual: Figures = {
   exitSeconds: 0.05,
   messages: [],
 };
+const burst = "delete-prefix-burst-one-0ms-1x";
+const intended = { release: "a1f7e72d", programs: [burst], measure: "connections", atMost: 200 };
 const passed = [0, "No program is clearly worse."];
 
 /** The exit code and the summary, after a round for each of the candidate's results. */
 async function verdictOf(results, margins = {}, release = "9a94b97e", program = "put") {
   const lines: string[] = [];
-  const report = new Report(release, (line) => lines.push(line));
+  const report = new Report(release, (line) => lines.push(line), [intended]);
   const rounds = results.map((result) => async () => {
     if (result instanceof Error) throw result;
     return { release: usual, candidate: { ...usual, ...result } };
@@ -88,7 +90,6 @@ test("an overload that both builds fail is reported, and not judged", async () =
 });
 
 test("an intended difference passes only for its release, program, measure and size", async () => {
-  const burst = "delete-prefix-burst-one-0ms-1x";
   const more = { connections: 65 };
   expect(await verdictOf([more], {}, "a1f7e72d", burst)).toEqual(passed);
   for (const [result, release, program, measure] of [

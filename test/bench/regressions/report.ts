@@ -18,8 +18,10 @@ export class Report {
   readonly #findings: string[] = [];
   readonly #unjudged: string[] = [];
   readonly #release: string;
+  readonly #intended: readonly Intended[];
 
-  constructor(release: string, print: (line: string) => void) {
+  constructor(release: string, print: (line: string) => void, intended = intendedDifferences) {
+    this.#intended = intended;
     this.#release = release;
     this.#print = print;
   }
@@ -110,7 +112,7 @@ export class Report {
   }
 
   #intendedFor(name: string): readonly Intended[] {
-    return intendedDifferences.filter(
+    return this.#intended.filter(
       ({ release, programs }) => release === this.#release && programs.includes(name),
     );
   }

@@ -99,7 +99,7 @@ describe("on a cluster started by the installed CLI", () => {
   let pagePort = 0;
   beforeAll(async () => {
     [pagePort = 0] = await freePorts(1);
-    endpoints = await startCluster(cli, { KEYHOLD_API_HOSTS: `127.0.0.1:${pagePort}` });
+    endpoints = await startCluster(cli, { KEYHOLD_ALLOWED_HOSTS: `127.0.0.1:${pagePort}` });
   }, installTimeoutMs);
 
   test("the CLI puts, watches and locks", () => expectCliToWork(cli, endpoints));

@@ -61,7 +61,7 @@ const contract = createContract(document);
 
 /**
  * Starts an API on a new node. Resolves once the node leads at the newest cluster version. A node
- * with other voters never has a quorum, so it is returned at once, at version 1.
+ * with other voters never has a quorum, so it is returned at once.
  */
 export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const scheduler = options.untimedSlices

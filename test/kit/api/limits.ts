@@ -7,8 +7,8 @@ export const testLimits: ApiLimits = {
   addressConnectionsPercent: options.addressConnectionsPercent.default,
   shedding: { ...defaultApiLimits.shedding, backlogMax: options.backlogMax.default },
   requestTimeoutMs: options.requestTimeoutMs.default,
-  acquireHoldMsMax: options.acquireHoldMsMax.default,
-  valueBytesMax: options.bodyBytesMax.default,
+  longPollMsMax: options.longPollMsMax.default,
+  valueBytesMax: options.valueBytesMax.default,
   watch: {
     ...defaultApiLimits.watch,
     watchesMax: options.watchesMax.default,

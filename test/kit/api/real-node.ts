@@ -1,8 +1,12 @@
 // Starts a node for the API tests, with the production driver, Raft core, state machine and
 // storage.
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { at } from "../../../src/base/assert.ts";
+import { metaKey } from "../../../src/machine/state/keys.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import {
   type Membership,
   type NodeId,
@@ -101,6 +105,11 @@ export async function startRealNode(
       onFatal,
     },
   );
+  if (ids.length > 1) {
+    // Without a quorum the version would never rise, and writes would only wait for that.
+    const { tables } = node.inside;
+    tables.put("meta", metaKey, { ...readMeta(tables), clusterVersion: clusterVersionSupported });
+  }
   node.start();
   return {
     node,

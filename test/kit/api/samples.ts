@@ -99,7 +99,6 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   refreshChangeRequest: decision("refresh"),
   getChangeRequest: { method: "GET", path: "/v1/change-requests/1" },
   listChangeRecords: { method: "GET", path: "/v1/change-records" },
-  approveChange: { method: "POST", path: "/v1/approve/k", body: { revision: 1 } },
   dumpConfig: { method: "GET", path: "/v1/dump" },
   compactHistory: { method: "POST", path: "/v1/compact", body: { revision: 0 } },
   runBatch: {

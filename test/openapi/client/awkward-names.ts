@@ -71,13 +71,11 @@ export async function expectExactName(
     await must(config.rollouts.promote(name)),
     await must(config.add(name, 1)),
     await must(client.barriers.arrive(name, { parties: 1 })),
-    await must(
-      config.staged.approve(name, {
-        revision: (await must(config.staged.put(name, 7))).modRevision,
-      }),
-    ),
   ];
-  expect(results.map(({ key }) => key)).toEqual(Array(15).fill(name));
+  expect(results.map(({ key }) => key)).toEqual(Array(14).fill(name));
+  await must(
+    config.requests.approve(await must(config.requests.propose([{ key: name, value: 7 }]))),
+  );
   expect((await must(direct.config.list())).items).toMatchObject([{ key: name, value: 7 }]);
   await must(config.delete(name));
 

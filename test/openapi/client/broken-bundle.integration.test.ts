@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startApi, type TestApi } from "../../kit/api/harness.ts";
-import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { projectRoot } from "../../kit/project-root.ts";
+import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { endAll, Running } from "../../src/cli/command.ts";
 
 let api: TestApi;

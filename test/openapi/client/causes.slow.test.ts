@@ -121,31 +121,12 @@ describe("on a real node", () => {
     return { client, stop, signal: stop.signal };
   }
 
-  test.each([
-    [
-      "a job",
-      /\/start$/,
-      (client, signal) => client.jobs.run("job", { tick: 1, signal }, () => {}),
-    ],
-    [
-      "locks.once",
-      /^PUT/,
-      (client, signal) => client.locks.once("tick", { ...terms, tick: 1, signal }, () => {}),
-    ],
-  ])("%s that is aborted while it cannot start names the failure", async (_, blocked, call) => {
-    const { client, signal } = connect(blocked);
-    expect((await call(client, signal)).error).toMatchObject({
+  test("a job that is aborted while it cannot start names the failure", async () => {
+    const { client, signal } = connect(/\/start$/);
+    expect((await client.jobs.run("job", { tick: 1, signal }, () => {})).error).toMatchObject({
       code: "aborted",
       detail: expect.stringMatching(/last error: .*ECONNREFUSED$/),
     });
-  });
-
-  test("locks.once keeps the result of a job that finished after its lock was lost", async () => {
-    const ran = await connect().client.locks.once("lost", { ...terms, tick: 1 }, async () => {
-      await cluster.breakLock("lost");
-      return "paid";
-    });
-    expect(ran.error).toMatchObject({ code: "lock_lost", result: "paid" });
   });
 
   test.each([

@@ -119,10 +119,6 @@ describe("the last failure is named by", () => {
           { signal },
         ),
     ],
-    [
-      "locks.once",
-      (client, signal) => client.locks.once("x", { ...terms, tick: 1, signal }, () => {}),
-    ],
     ["a live config", (client, signal) => client.config.live("").ready({ signal })],
   ])("%s that its signal ends in an outage", async (_, call) => {
     const { client, clock, finish, nodes } = start();

@@ -250,7 +250,7 @@ describe("requests", () => {
     });
     const received = fake.received[0];
     expect(`${received?.method} ${received?.path}`).toBe("PUT /v1/config/-");
-    expect(received?.query.get("key")).toBe("payments/db pool/größe");
+    expect(received?.query.get("exactKey")).toBe("payments/db pool/größe");
     expect(received?.query.get("lease")).toBe("l44");
     expect(received?.headers["content-type"]).toBe("text/plain");
     expect(received?.headers["if-match"]).toBe('"41"');

@@ -16,12 +16,6 @@ expectTypeOf(
   client.config.live("app/", { schema, defaults: { theme: "light" } }).value,
 ).toEqualTypeOf<Settings>();
 
-// Deprecated names mean the same as their replacements.
-expectTypeOf<sdk.Answered<"getSelf">>().toEqualTypeOf<sdk.CallResult<"getSelf">>();
-expectTypeOf<sdk.CallSetback>().toEqualTypeOf<sdk.RetryEvent>();
-expectTypeOf<sdk.Deed>().toEqualTypeOf<sdk.PermissionQuery>();
-expectTypeOf<sdk.RefusedValue>().toEqualTypeOf<sdk.RejectedValue>();
-
 // Every error of a transaction's reads is a problem.
 const transacted = await client.config.transact({ writes: [], reads: ["k"] });
 for (const read of transacted.ok ? (transacted.value.reads ?? []) : [])
@@ -40,18 +34,13 @@ export async function countAndName(): ReturnType<typeof name> {
   return counted;
 }
 
-// So can the errors of `lead` and `once`, and also where the compiler infers the return type.
+// So can the error of `lead`, and also where the compiler infers the return type.
 const lead = <Value>(value: Value) => client.elections.lead("e", { ttlMs: 1_000 }, () => value);
-const once = <Value>(value: Value) => client.locks.once("o", { ttlMs: 1_000 }, () => value);
-const [led, ran] = [await lead([1]), await once([1])];
+const led = await lead([1]);
 if (!led.ok) {
   led satisfies Awaited<ReturnType<typeof lead<string>>>;
   const { result } = led.error;
   result?.map((item) => item + 1);
-}
-if (!ran.ok) {
-  ran satisfies Awaited<ReturnType<typeof once<string>>>;
-  if ("result" in ran.error) ran.error.result?.map((item) => item + 1);
 }
 async function nested() {
   const first = await client.locks.using("count", { ttlMs: 1_000 }, () => 1);

@@ -209,7 +209,7 @@ test("the option sees values and schemas, and nothing of policies, labels or del
   await must(config.rollouts.start("seen/a", 3, { steps: [{ percent: 10 }], labels }));
   expect((await must(config.get("seen/a"))).rollout.labels).toEqual(labels);
   await must(config.rollouts.abort("seen/a"));
-  await must(config.staged.delete("seen/a"));
+  await must(config.requests.propose([{ key: "seen/a", delete: true }]));
   const rollout = { steps: [{ percent: 10 }], labels };
   await must(config.put("seen/b", 1));
   const { id } = await must(config.requests.propose([{ key: "seen/b", value: 4 }], { rollout }));

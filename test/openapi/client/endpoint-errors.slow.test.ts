@@ -125,18 +125,6 @@ test("an unknown outcome names the error of the other endpoint", async () => {
   });
 });
 
-test.each(["drop", "hang"])(
-  "a list of clients tries an endpoint that may be newer once if it will %s",
-  async (kind) => {
-    const { nodes, counts } = await start(problem(404, "not_found"), { kind });
-    const client = connect([nodes[0].url, nodes[1].url], {
-      attemptTimeoutMs: kind === "hang" ? 1_000 : 10_000,
-      requestTimeoutMs: 60_000,
-    });
-    expect([(await client.cluster.clients()).error.code, counts()[1]]).toEqual(["not_found", 1]);
-  },
-);
-
 test("the first write gets its store position from an endpoint that serves", async () => {
   const { nodes } = await start(written);
   const fetch = (request) =>

@@ -66,6 +66,7 @@ export async function startFakeWatchNode(
     socket.on("watch:ack", () => {
       node.acked += 1;
     });
+    socket.on("watch:confirm", ({ watchId }) => socket.emit("watch:confirmed", { watchId }));
     socket.on("watch:open", (request: WatchOpen, ack: (reply: WatchOpenAck) => void) => {
       node.opened.push(request);
       script(toOpened(socket, request, ack), node.opened.length);
@@ -76,7 +77,7 @@ export async function startFakeWatchNode(
 
 function helloOf(storeId: string, revision: number): Hello {
   const sizes = { watchesMax: 10, targetsMax: 100, unackedMax: 4, messageBytesMax: 1_000 };
-  const limits = { ...sizes, progressMs: 10_000 };
+  const limits = { ...sizes, progressMs: 10_000, heartbeatMs: 1_000, confirmMs: 3_000 };
   return { storeId, node: "n1", term: 1, revision, compactRevision: 0, limits };
 }
 
@@ -197,6 +198,7 @@ export class ScriptedNode {
     const { storeId, revision } = this;
     const emit = (event: string, message: unknown) => socket.isOpen && socket.send(event, message);
     const socket = socketInMemory({
+      "watch:confirm": ({ watchId }) => emit("watch:confirmed", { watchId }),
       "watch:open": (request, ack) => {
         const watch = toOpened({ emit } as Socket, request, ack);
         const code = (request.storeId ?? storeId) === storeId ? this.rejection : "store_changed";

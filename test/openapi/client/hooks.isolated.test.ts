@@ -8,7 +8,6 @@ import {
 import { expect, onTestFinished, test } from "vitest";
 import {
   type CallEnd,
-  type CallSetback,
   type ClientHooks,
   createClient,
   type RetryEvent,
@@ -39,14 +38,12 @@ const written = json(200, {
 test("hooks receive each call, its outcome and its retries", async () => {
   const reported: (readonly [string, CallEnd])[] = [];
   const retries: RetryEvent[] = [];
-  const setbacks: CallSetback[] = [];
   const hooks: ClientHooks = {
     call:
       ({ operation }) =>
       (end) =>
         reported.push([operation, end]),
     retry: (event) => retries.push(event),
-    setback: (setback) => setbacks.push(setback),
   };
   const { node, client } = await connect(hooks, ({ method }, count) => {
     if (method === "GET") return problem(404, "key_not_found");
@@ -56,10 +53,7 @@ test("hooks receive each call, its outcome and its retries", async () => {
   await client.config.get("k");
   await expect(client.config.get("k", { timeoutMs: -1 })).rejects.toThrow(TypeError);
   expect(reported).toEqual([
-    [
-      "putConfig",
-      { code: null, detail: null, durationMs: expect.any(Number), retries: 1, setbacks: 1 },
-    ],
+    ["putConfig", { code: null, detail: null, durationMs: expect.any(Number), retries: 1 }],
     [
       "getConfig",
       {
@@ -67,7 +61,6 @@ test("hooks receive each call, its outcome and its retries", async () => {
         detail: "key_not_found",
         durationMs: expect.any(Number),
         retries: 0,
-        setbacks: 0,
       },
     ],
     [
@@ -77,11 +70,9 @@ test("hooks receive each call, its outcome and its retries", async () => {
         detail: expect.stringContaining("timeoutMs"),
         durationMs: expect.any(Number),
         retries: 0,
-        setbacks: 0,
       },
     ],
   ]);
-  expect(setbacks).toEqual(retries);
   expect(retries).toEqual([
     { operation: "putConfig", name: "k", endpoint: node.url, detail: "no_leader" },
   ]);

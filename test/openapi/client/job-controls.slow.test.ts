@@ -235,12 +235,4 @@ describe("a single call", { timeout: 60_000 }, () => {
     await run({ tick: 3 });
     expect(warnings.at(-1)).toContain(escaped);
   });
-
-  test("of `locks.once` skips a paused job with a warning", async () => {
-    const { client, name, control, warnings } = await setUpCalls();
-    await control("pause");
-    const result = await must(client.locks.once(name, { tick: 2, ttlMs: 60_000 }, () => {}));
-    expect(result).toMatchObject({ ran: false, reason: "taken" });
-    expect(warnings.at(-1)).toContain(`${name} is skipped because the job was paused at`);
-  });
 });

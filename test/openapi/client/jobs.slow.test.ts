@@ -473,8 +473,7 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
 
   test.each([
     ["no_leader", 503, /could not be started \(no_leader\)/],
-    ["not_found", 404, /jobs need cluster version 8/],
-    ["upgrade_in_progress", 503, /jobs need cluster version 8/],
+    ["upgrade_in_progress", 503, /could not be started \(upgrade_in_progress\)/],
   ])("with %s is reported once for each tick, which is made up", async (code, status, detail) => {
     const { replicas, starts } = setUp("11:59:30");
     replicas.intercept = () => problem(status, code);
@@ -680,8 +679,6 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     [1, ["a", "b"], false],
     [1, ["a", "a"], true],
     [0, ["a", "b"], true],
-    [1, [], false],
-    [1, ["a"], false],
   ])("that sees a rise of %i ms and the versions %j takes over: %s", async (riseMs, seen, ran) => {
     const { replicas, admin, name } = setUp("12:00");
     const { client } = replicas.connect();
@@ -755,7 +752,8 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     replicas.intercept = ({ url }) => {
       if (url.endsWith("/start")) startCalls++;
       if (!url.includes("/verify")) return undefined;
-      return Response.json({ remainingMs: remainingMs.shift() });
+      const left = remainingMs.shift();
+      return Response.json({ remainingMs: left, leaseVersion: left === 599_000 ? "b" : "a" });
     };
     const second = jobs.run(name, { tick: 1 }, () => {});
     await replicas.pass(17_001);
@@ -773,7 +771,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const jobs: (() => unknown)[] = [
       () => using("a", put),
       () => using("a", () => using("b", put)),
-      () => admin.locks.once(`${name}/c`, { tick: 1, ttlMs: 600_000 }, put),
+      () => admin.elections.lead(`${name}/c`, { ttlMs: 600_000 }, put),
       () => Promise.all([1, using("a", put)]),
       () => using("a", () => admin.config.put(name, { ok: false })),
       () => admin.config.get(name),
@@ -867,25 +865,18 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   });
 });
 
-test("locks.once and a schedule never both run a tick", { timeout: 60_000 }, async () => {
+test("a schedule skips the tick that `locks.once` has finished, and names its key", async () => {
   const { replicas, starts, goTo, admin, name } = setUp("11:29", { cron: "30 * * * *" });
-  const { locks } = replicas.connect().client;
-  const old = async () =>
-    (await must(locks.once(name, { everyMs: 3_600_000, ttlMs: 600_000 }, () => {}))).ran;
   await replicas.start("new", { skewMs: -5_000 });
   await goTo("11:30:01");
-  expect(await old()).toBe(true);
+  // It counts periods from 1970, so its tick is the full hour.
+  const [tick, startedAt] = [Date.parse(at("11:00")), new Date(at("11:30:01"))];
+  const run = { tick, attempt: 1, fence: 1, startedAt, endedAt: startedAt, outcome: "succeeded" };
+  await must(admin.config.put(`${name}/last-run`, run));
   await goTo("11:30:10");
   await goTo("12:30:10");
-  expect(await old()).toBe(false);
   expect([starts, replicas.reported()]).toEqual([["new 01T12:30"], []]);
   expect(replicas.warnings).toEqual([expect.stringContaining(`updates the key ${name}/last-run`)]);
-
-  await must(admin.jobs.run(`${name}b`, { tick: 1 }, () => {}));
-  expect(await must(locks.once(`${name}b`, { tick: 1, ttlMs: 600_000 }, () => {}))).toMatchObject({
-    ran: false,
-    reason: "taken",
-  });
 });
 
 test.each([

@@ -45,7 +45,7 @@ function site(options: Partial<ClientOptions> = {}) {
 }
 
 /** Real sockets, whose messages to the node are recorded and whose changes can be held back. */
-function tappedSockets({ offersReports = true } = {}) {
+function tappedSockets() {
   const tap = {
     sent: [] as { name: string; payload: Record<string, unknown> }[],
     held: undefined as (() => void)[] | undefined,
@@ -65,9 +65,8 @@ function tappedSockets({ offersReports = true } = {}) {
       },
       on: (name, handler) =>
         socket.on(name, (body) => {
-          const seen = name === "hello" && !offersReports ? { ...body, reports: undefined } : body;
-          if (tap.held === undefined) handler(seen);
-          else tap.held.push(() => handler(seen));
+          if (tap.held === undefined) handler(body);
+          else tap.held.push(() => handler(body));
         }),
       onClose(handler) {
         socket.onClose(handler);
@@ -316,16 +315,6 @@ describe("a live config", () => {
       },
       { name: "watch:confirm", payload: { watchId: "w" } },
     ]);
-  });
-
-  test("sends no report to a node that does not offer them", async () => {
-    const { tap, environment } = tappedSockets({ offersReports: false });
-    const { app, prefix, put, rows } = site({ environment });
-    const live = app.config.live(prefix);
-    await must(live.ready());
-    await must(live.ready({ minRevision: await put(`other-${prefix}`, 1) }));
-    expect(await rows()).toMatchObject([{ state: "unknown", revision: null }]);
-    expect(JSON.stringify(tap.sent)).not.toContain("report");
   });
 
   test("with more rejections than a report holds is incomplete", async () => {

@@ -203,13 +203,12 @@ describe("a schema", () => {
     put(41, { theme: "light", size: 11 });
     await until("the good half", () => live.value?.theme === "light");
     expect(live.value?.size).toBe(4);
-    expect(live.status.refused).toEqual(live.status.rejected);
     expect(live.status.rejected).toEqual([
       { name: "size", detail: expect.stringMatching(/^size: /) },
     ]);
     put(42, { size: 5 });
     await until("the repaired value", () => live.value?.size === 5);
-    expect(live.status.refused).toEqual([]);
+    expect(live.status.rejected).toEqual([]);
   });
 
   test("that rejects only a combination keeps all the last valid values", async () => {
@@ -220,8 +219,8 @@ describe("a schema", () => {
     const live = clientOf([node]).config.live("app/", { schema: range });
     await live.ready();
     put(41, { min: 5 });
-    await until("the refusal", () => live.status.refused.length === 1);
-    expect([live.value, live.status.refused[0]]).toEqual([
+    await until("the refusal", () => live.status.rejected.length === 1);
+    expect([live.value, live.status.rejected[0]]).toEqual([
       { min: 1, max: 2 },
       { name: "min", detail: "the value: min is above max" },
     ]);

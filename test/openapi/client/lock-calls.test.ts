@@ -4,7 +4,6 @@ import { unwrap } from "../../../openapi/client/index.ts";
 import { json, problem } from "./fake-node.ts";
 import {
   delayed,
-  grant,
   queued,
   silence,
   success,
@@ -82,24 +81,18 @@ test.each([
 );
 
 test("hooks see the calls of a resumed hold, of a set and of a withdrawal", async () => {
-  const inTwoSteps = [
-    problem(400, "invalid_request"),
-    problem(409, "lock_held"),
-    grant(),
-    json(200, { locks: [] }),
-  ];
+  const granted = ["x", "y"].map((name) => ({ name, fence: 7 }));
   const { locks, finish, abortIn, reported } = withHooks({
-    acquire: [...inTwoSteps, silence, queued()],
+    acquire: [
+      json(200, { storeId: "s1", leaseId: "l7", ttlMs: 15_000, locks: granted }),
+      silence,
+      queued(),
+    ],
   });
   await unwrap(finish(locks.resume(token)));
   expect(reported.splice(0)).toEqual(["verifyLock x", "keepAliveLease x"]);
   await unwrap(finish(locks.acquireAll(["x", "y"], waiting)));
-  expect(reported.splice(0)).toEqual([
-    "acquireLocks x",
-    "acquireLocks x",
-    "acquireLock x",
-    "acquireLocks -",
-  ]);
+  expect(reported.splice(0)).toEqual(["acquireLocks x"]);
   await finish(locks.acquire("x", { ...waiting, signal: abortIn(10) }));
   expect(reported).toEqual(["acquireLock x", "acquireLock x", "cancelWait x"]);
 });
@@ -114,14 +107,11 @@ test("a host without a default owner names none", async () => {
   expect(requests.map(({ body }) => body)).toEqual([{ ...terms, waitMs: 0 }, terms]);
 });
 
-test.each([
-  [{}, undefined],
-  [{ fence: 7 }, "upgrade_in_progress"],
-])("during an upgrade, a break with %o ends with the error %s", async (options, code) => {
+test("a break is retried during an upgrade", async () => {
   const { locks, finish } = withScript({
     holder: [problem(503, "upgrade_in_progress"), success()],
   });
-  expect((await finish(locks.break("x", options))).error?.code).toBe(code);
+  expect(await finish(locks.break("x", { fence: 7 }))).toMatchObject({ ok: true });
 });
 
 test("a renewal or a release without a response has an unknown outcome", async () => {

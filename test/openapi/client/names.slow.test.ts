@@ -3,8 +3,7 @@ import { createClient } from "../../../openapi/client/index.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { sized } from "../../kit/size.ts";
 import { awkwardNames, expectExactName } from "./awkward-names.ts";
-import { json, problem } from "./fake-node.ts";
-import { success, withScript } from "./lock-script.ts";
+import { withScript } from "./lock-script.ts";
 import { must } from "./test-cluster-clients.ts";
 
 let api: TestApi;
@@ -26,15 +25,9 @@ function normalize(path: string): string {
   return `/${segments.filter(Boolean).map(encodeURIComponent).join("/")}`;
 }
 
-function clientOf({ rewrite = (path: string) => path, isOldNode = false, node = api } = {}) {
+function clientOf({ rewrite = (path: string) => path, node = api } = {}) {
   const proxy = async (request: Request): Promise<Response> => {
     const url = new URL(request.url);
-    const unknown = ["key", "name"].find((name) => isOldNode && url.searchParams.has(name));
-    if (unknown !== undefined)
-      return Response.json(
-        { code: "invalid_request", errors: [{ path: `query/${unknown}` }] },
-        { status: 400 },
-      );
     url.pathname = rewrite(url.pathname);
     const { method, headers, signal } = request;
     return fetch(url, {
@@ -59,24 +52,6 @@ test.each(sized(["a/%2e%2e/b", "a/queue/1"], awkwardNames))(
   "behind a proxy that normalizes paths, every call acts on exactly %j",
   (name) => expectExactName(name, clientOf({ rewrite: normalize }), clientOf()),
 );
-
-test("an older node that receives the path intact still serves an awkward name", () =>
-  expectExactName("a//b/", clientOf({ isOldNode: true }), clientOf()));
-
-test("an older node behind a normalizing proxy gives an error, and nothing is written under another name", async () => {
-  const client = clientOf({
-    isOldNode: true,
-    rewrite: (path) => decodeURIComponent(path).replaceAll(/\/+/g, "/"),
-  });
-  expect(await client.config.put("a//b", 1)).toMatchObject({ error: { code: "invalid_request" } });
-  expect(await client.locks.acquire("trail/", { ttlMs: 60_000 })).toMatchObject({
-    error: { code: "invalid_request" },
-  });
-  expect([
-    (await must(client.config.list())).items,
-    (await must(client.locks.list())).items,
-  ]).toEqual([[], []]);
-});
 
 test.each([
   "/v1/config/a?key=b",
@@ -113,7 +88,10 @@ test.each([
 ])("the name %j is sent in the %s", async (name, where) => {
   const { locks, finish, requests } = withScript();
   await finish(locks.inspect(name, { consistency: "stale" }));
-  expect(requests[0].query).toEqual({ consistency: "stale", ...(where === "query" && { name }) });
+  expect(requests[0].query).toEqual({
+    consistency: "stale",
+    ...(where === "query" && { exactName: name }),
+  });
 });
 
 test.each([
@@ -134,39 +112,3 @@ test("an id stays in the path even if a name like it would not", async () => {
   await finish(client.leases.get("a+b"));
   expect(requests).toMatchObject([{ path: "/v1/leases/a%2Bb" }]);
 });
-
-test.each([
-  ["echoes the name", json(200, { name: "a;/x" }), undefined],
-  ["is denied with the name", problem(403, "permission_denied", { name: "a;/x" }), undefined],
-  ["echoes another name", json(200, { name: "a/x" }), "invalid_request"],
-  [
-    "is denied with another name",
-    problem(403, "permission_denied", { name: "a/x" }),
-    "invalid_request",
-  ],
-  ["has no body", json(404, null), "invalid_request"],
-  ["finds no route", problem(404, "not_found"), "invalid_request"],
-  ["fails", problem(401, "unauthenticated"), "unauthenticated"],
-])(
-  "an older node gets a name in the path only if that is safe: its probe %s",
-  async (_, probe, code) => {
-    const unknown = problem(400, "invalid_request", { errors: [{ path: "query/name" }] });
-    const { locks, finish, requests } = withScript({
-      holder: [unknown, success()],
-      "a%3B%2Fx": [probe],
-    });
-    const { error } = await finish(locks.break("a;"));
-    expect([error?.code, requests.length]).toEqual([code, code === undefined ? 3 : 2]);
-    expect(requests[1].query).toEqual({ consistency: "stale" });
-  },
-);
-
-test.each([[[]], [[{ path: "query/reason" }]]])(
-  "the errors %j do not mark a node as older",
-  async (errors) => {
-    const { locks, finish, actions } = withScript({
-      holder: [problem(400, "invalid_request", { errors })],
-    });
-    expect([(await finish(locks.break("a;"))).error.errors, actions()]).toEqual([errors, "holder"]);
-  },
-);

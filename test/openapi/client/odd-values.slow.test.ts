@@ -109,7 +109,6 @@ test.each(
     patch: (c, key, value) => c.patch(key, value),
     transact: (c, key, value) => c.transact({ writes: [{ key, value }] }),
     propose: (c, key, value) => c.requests.propose([{ key, value }]),
-    "staged.put": (c, key, value) => c.staged.put(key, value),
     "rollouts.start": (c, key, value) => c.rollouts.start(key, value, { steps: [{ percent: 5 }] }),
   }),
 )("%s warns of a Set", async (_, write) => {

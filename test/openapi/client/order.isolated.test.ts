@@ -358,11 +358,6 @@ async function putMany(reject) {
   return seen.requests;
 }
 
-test("a node that rejects `follows` gets the writes one by one, and few of them twice", async () => {
-  const invalid = { code: "invalid_request", status: 400 };
-  expect(await putMany((follows) => follows && invalid)).toBeLessThan(60);
-});
-
 test("under a limit on bytes, a write is rejected at most once for following another", async () => {
   const limited = { code: "rate_limited", status: 429, limit: "bytesPerSecond", retryAfterMs: 1 };
   expect(await putMany((follows) => follows && limited)).toBeLessThanOrEqual(80);

@@ -38,7 +38,6 @@ const runners = Object.entries<Runner>({
   "using with a set": (c, name, work) => c.locks.using([name, `${name}2`], { ttlMs }, work),
   lead: (c, name, work) => c.elections.lead(name, { ttlMs }, work),
   join: (c, name, work) => c.groups.join(name, { ttlMs, member: "m" }, work),
-  once: (c, name, work) => c.locks.once(name, { ttlMs, tick: 1 }, work),
   "jobs.run": (c, name, work) => c.jobs.run(name, { ttlMs, tick: 1 }, work),
   "jobs.run with a signal": (c, name, work) => c.jobs.run(name, { ttlMs, tick: 1, signal }, work),
   "a guarded update": (c, name, work) =>

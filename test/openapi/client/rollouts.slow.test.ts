@@ -48,24 +48,6 @@ test("live configs follow a rollout by label, its abort by the health key, and i
   await seen().toEqual(["newer", "newer"]);
 });
 
-test("staged changes are listed by target key, and approved or rejected", async () => {
-  const { config } = connect();
-  await must(config.put("prod/old", 1));
-  const put = await must(config.staged.put("prod/new", 2));
-  await must(config.staged.delete("prod/old"));
-  expect((await must(config.staged.list({ prefix: "prod/" }))).items).toMatchObject([
-    { key: "prod/new", value: 2, deletes: false },
-    { key: "prod/old", deletes: true },
-  ]);
-  await must(config.staged.approve("prod/new", { revision: put.modRevision }));
-  await must(config.staged.reject("prod/old"));
-  expect((await must(config.list({ prefix: "prod/" }))).items).toMatchObject([
-    { value: 2 },
-    { value: 1 },
-  ]);
-  expect((await must(config.staged.list())).items).toEqual([]);
-});
-
 test("a planned rollback is rejected if one of its keys has changed since", async () => {
   const { config } = connect();
   const toRevision = (await must(config.put("back/a", 1))).modRevision;

@@ -19,8 +19,6 @@ type Node = {
   roundInMs?: number;
   /** Its renewals over REST take this long. */
   restMs?: number;
-  /** Version 0.2.0, which says nothing about how current it is. */
-  isOld?: boolean;
 };
 
 /** The client's home is `a`. */
@@ -33,9 +31,9 @@ function start(nodes: Record<string, Node> = { a: {}, b: {} }) {
     const node = nodes[name];
     const send = (event, message) => emit(event, { watchId: "w", ...message });
     const later = (act) => clock.setTimer(node.delayMs ?? 0, () => socket.isOpen && act());
-    const limits = node.isOld ? {} : { heartbeatMs: 1, confirmMs: 3_000 };
+    const limits = { heartbeatMs: 1, confirmMs: 3_000 };
     const hello = { storeId: node.storeId ?? "s1", limits };
-    const position = { revision: 1, currentForMs: node.isOld ? undefined : 4_900 };
+    const position = { revision: 1, currentForMs: 4_900 };
     later(() => (node.isDown ? emit("close", "refused") : send("hello", hello)));
     const socket = socketInMemory({
       "watch:open": (message, onAck) =>
@@ -395,15 +393,6 @@ describe("a watch", () => {
     sockets[3].send("watch:events", { batches: [putAt(3), putAt(4)] });
     await pass(60_000);
     expect([revisions, states, sockets.length]).toEqual([[2, 3, 4], ["live"], 4]);
-  });
-
-  test("stays live after it returns to a node that is too old to confirm it", async () => {
-    const { follow, pass, nodes, sockets, states } = start({ a: { isDown: true }, b: {} });
-    void follow();
-    await pass(1_000);
-    nodes.a = { isOld: true };
-    await pass(20_000);
-    expect([sockets.map(({ name }) => name), states]).toEqual([["a", "b", "a"], ["live"]]);
   });
 
   test("that is closed away from home leaves no timer, even if it is never read again", async () => {

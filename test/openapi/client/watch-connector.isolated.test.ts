@@ -3,7 +3,7 @@ import { connect } from "../../../openapi/client/watches/connector.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 /** Connects through scripted links, and returns the kinds of those that it opened. */
-async function linksOpened({ isRefused = false, failures = 0, takesCalls = undefined }) {
+async function linksOpened({ isRefused = false, failures = 0, hasHadSocket = undefined }) {
   const links = [];
   const stop = new AbortController();
   let tokens = 0;
@@ -24,7 +24,7 @@ async function linksOpened({ isRefused = false, failures = 0, takesCalls = undef
   };
   const health = {
     current: "node",
-    takesCalls,
+    hasHadSocket,
     find: (_, fits) => links.find(fits),
     dialsOf: () => ({
       dials: { forWatches: { failures } },
@@ -62,8 +62,9 @@ test("a watch uses the socket that it dialed, although each call returns a new t
 });
 
 test("where a socket has worked, a watch falls back only after a second failure", async () => {
-  const refused = (failures, takesCalls) => linksOpened({ isRefused: true, failures, takesCalls });
-  expect(await refused(1, undefined)).toEqual(["socket", "stream"]);
+  const refused = (failures, hasHadSocket) =>
+    linksOpened({ isRefused: true, failures, hasHadSocket });
+  expect(await refused(1, false)).toEqual(["socket", "stream"]);
   expect(await refused(1, true)).toEqual(["socket"]);
   expect(await refused(2, true)).toEqual(["socket", "stream"]);
 });

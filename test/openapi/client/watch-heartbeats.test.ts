@@ -142,12 +142,3 @@ test.each(["elections", "groups"] as const)(
     expect(states).toEqual(["live", "away", "live"]);
   },
 );
-
-test("a node that offers no heartbeats is not asked for them, and is not left for their lack", async () => {
-  const { client, connections, send, pass } = start({});
-  const config = client.config.live("");
-  await send("watch:synced", { revision: 1 });
-  await pass(10_000);
-  expect(connections[0]?.request).not.toHaveProperty("heartbeat");
-  expect([config.status.state, connections.length]).toEqual(["live", 1]);
-});

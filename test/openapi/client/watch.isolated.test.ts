@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { hostEnvironment } from "../../../openapi/client/environment.ts";
 import {
-  type CallSetback,
   createClient,
   type KeyholdClient,
+  type RetryEvent,
   type Watch,
   type WatchItem,
   type WatchOptions,
@@ -67,14 +67,14 @@ test("the retry hook is called when a watch loses its node", async () => {
     session.accept(41);
     session.events([putAt(41)]);
   });
-  const setbacks: CallSetback[] = [];
+  const retries: RetryEvent[] = [];
   const items = watch(
     [first, second],
     { from: "now" },
-    { hooks: { setback: (setback) => setbacks.push(setback) } },
+    { hooks: { retry: (event) => retries.push(event) } },
   );
   expect(await take(items, 2)).toEqual(["synced 40", "events 41"]);
-  expect(setbacks).toEqual([
+  expect(retries).toEqual([
     { operation: "watch", endpoint: first.url, detail: expect.any(String) },
   ]);
 });
@@ -112,6 +112,7 @@ describe("the stream", () => {
     ]);
     expect(node.opened[0]).toEqual({
       watchId: "w",
+      confirm: true,
       timeoutMs: 3_000,
       targets: [{ kind: "config", prefix: "a/" }],
       from: "snapshot",

@@ -23,7 +23,6 @@ function waysOf({ cluster, client: { locks, elections, groups, jobs } }) {
     tryAcquire: (name, work) => unwrap(locks.tryAcquire(name, ttl)).then(work),
     using: (name, work) => unwrap(locks.using(name, ttl, work)),
     resume: (name, work) => one(name).then(resumed).then(work),
-    once: (name, work) => unwrap(locks.once(name, { ...ttl, tick: 1 }, work)),
     campaign: (name, work) => unwrap(elections.campaign(name, candidate)).then(work),
     lead: (name, work) => unwrap(elections.lead(name, candidate, work)),
     join: (name, work) => unwrap(groups.join(name, { ...ttl, member: "me" }, work)),

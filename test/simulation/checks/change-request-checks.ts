@@ -13,8 +13,6 @@ type Staged = {
   readonly id: Revision;
   readonly revision: Revision;
   readonly base: Revision | null;
-  /** False if it was staged before cluster version 8. */
-  readonly isRecorded: boolean;
 };
 
 /** More than the rows of any request in the simulator. */
@@ -52,7 +50,6 @@ export class ChangeRequestAudit {
   }
 
   #follow({ revision, changes }: ChangeBatch, body: CommandBody | null): void {
-    const isRecorded = readMeta(this.#tables).clusterVersion >= 8;
     for (const change of changes) {
       if (!("key" in change) || !change.key.startsWith(stagedRoot)) continue;
       const key = change.key.slice(stagedRoot.length);
@@ -60,15 +57,15 @@ export class ChangeRequestAudit {
       const id =
         change.kind === "configPut" ? (change.record.metadata?.review?.id ?? revision) : undefined;
       const outcome = id === undefined ? outcomeOf(change) : "replaced";
-      if (isRecorded && before !== undefined && before.id !== id && outcome !== "amended") {
+      if (before !== undefined && before.id !== id && outcome !== "amended") {
         if (outcome === "approved") this.#checkApproval(key, body);
         this.#checkRecord(key, before, outcome);
       }
       if (id === undefined) this.#staged.delete(key);
       else {
-        const staged = { id, revision, base: this.#revisions.get(key) ?? null, isRecorded };
+        const staged = { id, revision, base: this.#revisions.get(key) ?? null };
         this.#staged.set(key, staged);
-        if (isRecorded) this.#checkRecord(key, staged, undefined);
+        this.#checkRecord(key, staged, undefined);
       }
     }
     for (const change of changes) {
@@ -86,14 +83,12 @@ export class ChangeRequestAudit {
   }
 
   #checkApproval(key: string, body: CommandBody | null): void {
-    // The deletion of a key may be forgotten, and an older request remembers nothing itself.
-    if (this.#staged.get(key)?.isRecorded === false && !this.#revisions.has(key)) return;
     if (this.#isUnseen(key, body)) this.#find(`an approval overwrote an unseen change to ${key}`);
     else if (this.#isUnseen(key, null)) this.counts.approvalsOfMovedKeys++;
   }
 
   #checkRecord(key: string, staged: Staged, outcome: string | undefined): void {
-    const { id, revision, base, isRecorded } = staged;
+    const { id, revision, base } = staged;
     const [candidate] = changeRequestViews(this.#tables, { id, before: null });
     const view = candidate?.read();
     const { reviews, quotaBytes } = readMeta(this.#tables);
@@ -102,7 +97,7 @@ export class ChangeRequestAudit {
     if (!view && mayBeDropped) return;
     const row = view?.keys.find((one) => one.key === key);
     const found = [view?.head.revision, row && (row.outcome ?? "pending"), row?.base];
-    const wanted = [revision, outcome ?? "pending", isRecorded ? base : undefined];
+    const wanted = [revision, outcome ?? "pending", base];
     if (!isDeepStrictEqual(found, wanted))
       this.#find(`the record of ${key} in request ${id} says ${found} instead of ${wanted}`);
     const isDecided = view?.keys.every((one) => one.outcome !== undefined);

@@ -40,8 +40,6 @@ import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 export type CommittedFact = {
   readonly index: number;
   readonly clusterTimeMs: number;
-  /** The cluster version before it. */
-  readonly clusterVersion: number;
   /** The virtual time at which its leader appended it. */
   readonly appendedAtMs: number;
   /** The first virtual time at which a node knew it to be committed. */
@@ -111,7 +109,7 @@ export function replay(
   const quota = new QuotaAudit(tables, membersOf(start.membership));
   const [semantics, rules] = [new SemanticsAudit(), new PolicyAudit(tables)];
   const bulkChanges = new BulkChangeAudit();
-  const jobs = new JobAudit(tables);
+  const jobs = new JobAudit();
   const reviews = new ChangeRequestAudit(tables);
   const incidents = new IncidentAudit(tables);
   const succeeded: Record<string, number> = {};
@@ -148,7 +146,6 @@ export function replay(
       });
     const id = command?.request?.id;
     const executed = id !== undefined && rememberedRequest(tables, id) === undefined;
-    const { clusterVersion } = readMeta(tables);
     const rowsBefore = tables.written;
     const applied = at(
       applyEntries(tables, [
@@ -199,7 +196,6 @@ export function replay(
     return {
       index: entry.index,
       clusterTimeMs: entry.clusterTimeMs,
-      clusterVersion,
       appendedAtMs: start.appendedAtMs(entry),
       committedAtMs: start.committedAtMs[entry.index] ?? 0,
       batches: applied.batches,
@@ -343,7 +339,7 @@ export function isRenewingGrant(change: Change, fact: CommittedFact): boolean {
   if (change.kind !== "lockGranted" || change.leaseId !== ownLeaseOf(change.ticket)) return false;
   const next = fact.batches.find(({ revision }) => revision === change.fence + 1)?.changes[0];
   const keepsWaiting = next?.kind === "lockQueued" && next.ticket === change.ticket;
-  return !keepsWaiting || fact.clusterVersion < 11;
+  return !keepsWaiting;
 }
 
 function renewedBy(outcome: Outcome, isNew: boolean): CommittedFact["renewed"] {

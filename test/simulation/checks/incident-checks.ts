@@ -3,9 +3,7 @@ import type { Change } from "../../../src/machine/change.ts";
 import type { Command } from "../../../src/machine/command.ts";
 import { isRule, policyRoot } from "../../../src/machine/rule-keys.ts";
 import { parseAuditKey } from "../../../src/machine/state/keys.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
-import { overridesSinceVersion } from "../../../src/machine/versions.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 
@@ -49,8 +47,7 @@ export class IncidentAudit {
     }
 
     const rules = keyChanges.filter(({ key }) => isRule(key));
-    const isAudited = readMeta(this.#tables).clusterVersion >= overridesSinceVersion;
-    if (isAudited && (rules.length > 0 || reason !== undefined)) {
+    if (rules.length > 0 || reason !== undefined) {
       const expected = [
         ...rules.map(recordOf),
         ...(isOverride ? [`approvalOverridden ${reason}`] : []),

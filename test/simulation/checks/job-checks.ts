@@ -1,6 +1,4 @@
 import type { BodyOf, CommandResults, Outcome } from "../../../src/machine/command.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 
@@ -52,11 +50,6 @@ export class JobAudit {
   readonly #jobs = new Map<string, Job>();
   /** The fences that hold a lock. */
   readonly #held = new Set<number>();
-  readonly #tables: TableReader;
-
-  constructor(tables: TableReader) {
-    this.#tables = tables;
-  }
 
   applied({ body, outcome, changes }: ReplayedEntry, wallTimeMs: number): void {
     const wasHeld = body?.kind === "jobFinish" && this.#held.has(body.fence);
@@ -203,8 +196,7 @@ export class JobAudit {
 
   #stateOfTick({ runs }: Job, tick: number | null): string {
     const attempts = runs.filter((run) => run.tick === tick);
-    const isSettled =
-      readMeta(this.#tables).clusterVersion >= 9 && attempts.some(({ end }) => end === "succeeded");
+    const isSettled = attempts.some(({ end }) => end === "succeeded");
     return isSettled ? "succeeded" : this.#stateOf(attempts[0]);
   }
 

@@ -91,16 +91,14 @@ describe("the quota checks", () => {
   });
 
   test("accept a rollout step after a rejection, but no older history", () => {
-    expect(
-      audit(put, full(limit, limit), { usedBytes: limit, revision: toRevision(1) }, 1),
-    ).toEqual([]);
-    expect(
-      audit(put, full(limit, limit), { usedBytes: limit, revision: toRevision(2) }, 1).join(),
-    ).toMatch(/was kept/);
+    const at = (revision) => ({ usedBytes: limit, pastBytes: limit / 15, revision });
+    const findings = (revision) => audit(put, full(limit + 1, limit), at(revision), 1).join();
+    expect(findings(1)).not.toMatch(/was kept/);
+    expect(findings(2)).toMatch(/was kept/);
   });
 
   test("accept history above its reserve after a rejection only if a rollout step put it there", () => {
-    const after = { pastBytes: limit / 8, revision: toRevision(5), clusterVersion: 7 };
+    const after = { pastBytes: limit / 8, revision: toRevision(5) };
     const isBlamed = (puts: number) =>
       /was kept/.test(audit(put, full(0, limit), after, puts).join());
     expect([isBlamed(0), isBlamed(1)]).toEqual([true, false]);

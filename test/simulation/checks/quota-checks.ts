@@ -2,7 +2,6 @@ import type { Command, CommandBody, CommandError, Outcome } from "../../../src/m
 import { definitionOf, isAuditedWrite, writesOf } from "../../../src/machine/commands/table.ts";
 import type { ConfigVersion } from "../../../src/machine/config/entries.ts";
 import {
-  compactedPerEntryMax,
   compactedPerRejectionMax,
   compactionWorkMax,
   quotaBytesDefault,
@@ -13,7 +12,6 @@ import { type TableReader, tableNames } from "../../../src/machine/state/tables.
 import { requestShareBytes, runGrowthMax } from "../../../src/machine/state/usage.ts";
 import type { ConfigRecord } from "../../../src/machine/types.ts";
 import { toRevision } from "../../../src/machine/types.ts";
-import { compactionWorkSinceVersion } from "../../../src/machine/versions.ts";
 import { membersOf } from "../../../src/raft/members.ts";
 import type { Entry, NodeId } from "../../../src/raft/types.ts";
 import { countState, storedVersions } from "../../src/machine/questions.ts";
@@ -122,8 +120,8 @@ export class QuotaAudit {
       const grew =
         growthOf(before, after) >
         requestShareBytes + adoptedBytesOf(body) + ruleRecordBytesOf(body) + controlBytesOf(body);
-      // Where earlier versions reject a command that has compacted all that it may.
-      const isBehind = after.clusterVersion >= 13 && steps >= compactedPerRejectionMax;
+      // A command that has compacted all that it may can use the doubled reserve.
+      const isBehind = steps >= compactedPerRejectionMax;
       const reserveBytes = isBehind ? after.quotaBytes / 8 : reserveOf(after);
       if (
         grew &&
@@ -140,18 +138,13 @@ export class QuotaAudit {
       );
     }
     const freeBytes = Math.max(0, after.quotaBytes - liveBytes(after));
-    // The upgrade to cluster version 7 counts the kept rows by folder after an entry's compaction,
-    // so the next entry makes space for those counters.
-    const counterBytes = countsShares(before, after)
-      ? countState(this.#tables, ["shares"]).past
-      : 0;
     // The result is remembered after the rejection and before history is compacted.
     const pastBytesMax =
       after.rollbacks === undefined
         ? Math.max(freeBytes / 2, reserveOf(after))
         : freeBytes + reserveOf(after);
     if (
-      after.pastBytes - counterBytes > pastBytesMax &&
+      after.pastBytes > pastBytesMax &&
       steps < stepsOfShare(before) &&
       after.compactRevision < after.revision
     )
@@ -244,16 +237,8 @@ function compactionSteps(before: MetaRecord, after: MetaRecord, rowsWritten: num
   );
 }
 
-/** Whether the entry counted rows that were kept before the cluster version that counts them. */
-function countsShares(before: MetaRecord, after: MetaRecord): boolean {
-  const hasBegun =
-    before.summarizedRevision === undefined && after.summarizedRevision !== undefined;
-  return hasBegun || before.sharesCountedFrom !== after.sharesCountedFrom;
-}
-
 /** The fewest steps after which an entry may leave history too large. The next entries go on. */
-function stepsOfShare({ clusterVersion, compactionPause }: MetaRecord): number {
-  if (clusterVersion < compactionWorkSinceVersion) return compactedPerEntryMax;
+function stepsOfShare({ compactionPause }: MetaRecord): number {
   return compactionPause === undefined ? compactionWorkMax / workPerStepMax : 0;
 }
 
@@ -282,7 +267,8 @@ function checkRejection(
   if (
     steps < compactedPerRejectionMax &&
     after.compactRevision < after.revision &&
-    (reserveOf(after) === 0 || (hadExcess && after.pastBytes > reserveOf(after)))
+    hadExcess &&
+    after.pastBytes > reserveOf(after)
   )
     report(`${body.kind} was refused, and the past from ${after.compactRevision} on was kept`);
 }
@@ -353,8 +339,8 @@ function isNoLarger(
 }
 
 /** The history that does not count toward the quota. */
-function reserveOf({ clusterVersion, quotaBytes, rollbacks }: MetaRecord): number {
-  return clusterVersion < 7 ? 0 : quotaBytes / (rollbacks === undefined ? 16 : 8);
+function reserveOf({ quotaBytes, rollbacks }: MetaRecord): number {
+  return quotaBytes / (rollbacks === undefined ? 16 : 8);
 }
 
 /** Without the records of change requests: a full store records a decision, within their share. */

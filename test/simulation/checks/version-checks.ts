@@ -3,6 +3,7 @@ import { decodeCommands } from "../../../src/codec/command-codec.ts";
 import type { Command } from "../../../src/machine/command.ts";
 import { commandSinceVersion, contentSinceVersion } from "../../../src/machine/commands/table.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
+import { clusterVersionMin } from "../../../src/machine/versions.ts";
 import { membersOf } from "../../../src/raft/members.ts";
 import type { Entry } from "../../../src/raft/types.ts";
 import type { Cluster } from "../world/cluster.ts";
@@ -19,14 +20,15 @@ export function checkVersions(entries: readonly Entry[], cluster: Cluster): read
   for (const { index, payload } of entries) {
     if (payload.kind === "membership") membership = payload.membership;
     else if (payload.kind === "clusterVersion") {
-      version = Math.max(version, payload.version);
+      if (payload.version < version) problems.push(`entry ${index} lowers the version`);
+      version = payload.version;
       const atMs = cluster.invariants.committedAtMs[index] ?? Number.POSITIVE_INFINITY;
       for (const { id, release } of cluster.nodes)
         if (membersOf(membership).includes(id) && release.supportedAt(atMs) < version)
           problems.push(`entry ${index} raises the version to ${version}, which ${id} lacks`);
     } else if (payload.kind === "command") {
       const commands = decodeCommands(payload.command);
-      const needs = Math.max(commands.length > 1 ? 6 : 1, ...commands.map(versionNeededBy));
+      const needs = Math.max(...commands.map(versionNeededBy));
       if (needs > version)
         problems.push(
           `entry ${index} (${commands.map(({ body }) => body.kind)}) needs version ${needs}, at version ${version}`,
@@ -36,13 +38,9 @@ export function checkVersions(entries: readonly Entry[], cluster: Cluster): read
   return problems.map((detail) => ({ check: "members know what they apply", detail }));
 }
 
-function versionNeededBy({ body, caller, origin }: Command): number {
-  return Math.max(
-    commandSinceVersion[body.kind],
-    contentSinceVersion(body),
-    caller === null ? 1 : 5,
-    origin === undefined ? 1 : body.kind === "historyCompact" ? 7 : 5,
-  );
+function versionNeededBy({ body }: Command): number {
+  if (body.kind === "memberHello") return 1;
+  return Math.max(clusterVersionMin, commandSinceVersion[body.kind], contentSinceVersion(body));
 }
 
 /** Describes how the cluster version lags behind what all members support, or returns null. */

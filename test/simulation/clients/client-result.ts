@@ -45,7 +45,6 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
     case "reviewConflict":
     case "keysMoved":
     case "notProposer":
-    case "partOfRequest":
     case "rolloutNotFound":
     case "rolloutUnhealthy":
     case "leaseNotFound":

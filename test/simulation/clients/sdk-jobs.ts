@@ -8,11 +8,8 @@ import { followHold } from "./sdk-holds.ts";
 
 const everyMs = 1500;
 
-/** `locks.once` and `jobs.run` share one job, as they do during a rolling deploy. */
 export function runScheduledJob(harness: SdkHarness): Promise<void> {
-  return harness.random.pick([callOnce, callOnce, callRun, callRun, keepSchedule, operate])(
-    harness,
-  );
+  return harness.random.pick([callRun, callRun, keepSchedule, operate])(harness);
 }
 
 /** An operator stops a job, runs it by hand and resumes it, while this program may run it too. */
@@ -35,22 +32,6 @@ async function operate(harness: SdkHarness): Promise<void> {
     );
   }
   await running;
-}
-
-/** Calls `locks.once` for the current tick, as the scheduler in each replica of a program does. */
-async function callOnce(harness: SdkHarness): Promise<void> {
-  const { random, client, world } = harness;
-  const options = { ...drawTick(harness), rerun: random.chance(0.3) };
-  const call = harness.newCall(`once ${options.tick}`, Number.POSITIVE_INFINITY);
-  const running = client.locks.once("job", options, async (hold, { tick, attempt }) => {
-    const runs = noteStart(harness, { name: "job", hold, tick, attempt, rerun: options.rerun });
-    await harness.process.sleep(random.exponential(200) + 1);
-    world.sdk.completedRuns.add(`job ${tick} ${attempt}`);
-    return runs;
-  });
-  const result = await harness.track("", 0, running, call);
-  if (result.ok && result.value.ran && result.value.last.outcome === "succeeded")
-    result.value.value.succeeded = true;
 }
 
 async function callRun(harness: SdkHarness): Promise<void> {

@@ -72,7 +72,6 @@ async function largeValues({ config, name }: Stage): Promise<void> {
 /** The check of revisions tells schemas apart by their values. */
 const schema = ({ config, name }: Stage) => unwrap(config.schemas.set(`${name}/`, { title: name }));
 const policy = ({ config, name }: Stage) => unwrap(config.policies.set(`${name}/`, { keysMax: 5 }));
-const staged = ({ config, name }: Stage) => unwrap(config.staged.put(name, 1));
 
 /** Returns a request with its `changes`, from which the client takes the keys to order. */
 async function request({ config, name }: Stage) {
@@ -150,14 +149,6 @@ const configSamples: Record<string, Sample> = {
   "config.requests.approve": after(request, ({ config }, one) => config.requests.approve(one)),
   "config.requests.reject": after(request, ({ config }, one) => config.requests.reject(one)),
   "config.requests.withdraw": after(request, ({ config }, one) => config.requests.withdraw(one)),
-  "config.staged.put": only(({ config, name, tie }) => config.staged.put(name, 1, tie)),
-  "config.staged.delete": after(versions, ({ config, name, tie }) =>
-    config.staged.delete(name, tie),
-  ),
-  "config.staged.approve": after(staged, ({ config, name }, { modRevision }) =>
-    config.staged.approve(name, { revision: modRevision }),
-  ),
-  "config.staged.reject": after(staged, ({ config, name, tie }) => config.staged.reject(name, tie)),
 };
 
 const lease = ({ leases }: Stage) => unwrap(leases.grant({ ttlMs }));
@@ -205,7 +196,6 @@ export const holdSamples: Record<string, Sample> = {
     holding(({ locks }, token) => locks.resume(token)),
   ),
   "locks.using": only(({ locks, name, work }) => locks.using(name, { ttlMs }, work)),
-  "locks.once": only(({ locks, name, work }) => locks.once(name, { tick: 1, ttlMs }, work)),
   "elections.campaign": only(holding(({ elections, name }) => elections.campaign(name, { ttlMs }))),
   "elections.lead": only(({ elections, name, work, sleep }) =>
     elections.lead(name, candidacy(sleep), work),

@@ -1,11 +1,4 @@
-/**
- * Has the replicas compared, makes one of them diverge, and checks the verdicts. A replica diverges
- * by gaining a stray row that no command reads. Keyhold promises nothing about reads of a wrong row
- * before its detection, so with such a row every other check stays in force.
- */
-import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { StagedTables } from "../../../src/machine/state/staged-tables.ts";
-import { stateReportSinceVersion } from "../../../src/machine/versions.ts";
 import { hasQuorum, membersOf } from "../../../src/raft/index.ts";
 import type { Report } from "../checks/finding.ts";
 import { randomStreams } from "../world/random.ts";
@@ -99,10 +92,6 @@ export class Divergence {
   /** The running members that await a repair, or whose state a quorum contradicts. */
   unrepaired(leader: SimNode, nodes: readonly SimNode[]): readonly SimNode[] {
     if (this.#affected.size === 0 || leader.process === null) return [];
-    // A member that was lost before it published its version keeps the cluster version low.
-    const { clusterVersion } = readMeta(leader.process.service.inside.tables);
-    if (clusterVersion < stateReportSinceVersion) return [];
-
     const { membership } = leader;
     const members = nodes.filter(({ id, alive }) => alive && membersOf(membership).includes(id));
     const isContradicted = (node: SimNode): boolean =>

@@ -29,16 +29,4 @@ export const protectionMutants: readonly Mutant[] = [
     caughtBy,
     edits: [{ file: instances, find: "[...own, ...published]", replace: "own" }],
   },
-  {
-    name: "protections-published-before-their-version",
-    why: "An upgraded node cannot publish its version, so the cluster version never rises.",
-    caughtBy,
-    edits: [
-      {
-        file: "src/service/cluster/self-publication.ts",
-        find: "readMeta(tables).clusterVersion < protectionsSinceVersion",
-        replace: "false",
-      },
-    ],
-  },
 ];

@@ -26,16 +26,4 @@ export const versionMutants: readonly Mutant[] = [
       },
     ],
   },
-  {
-    name: "upgraded-node-allows-new-features",
-    why: "A node of an earlier release receives a command or a field that it does not know.",
-    edits: [
-      {
-        file,
-        find: "if (needs <= clusterVersion) return undefined;",
-        replace:
-          "if (needs <= (clusterVersion > 1 ? this.#software.supported : 1)) return undefined;",
-      },
-    ],
-  },
 ];

@@ -27,10 +27,6 @@ test.each(setCalls)("12 callers all finish with %s and holds of five seconds", a
   expect((await contend(call, 12, 4, { workMs: 5_000 })).finished).toBe(12);
 });
 
-test.each(setCalls)("at cluster version 9, 12 callers all finish with %s", async (call) => {
-  expect((await contend(call, 12, 4, { versions: [9, 9, 10] })).finished).toBe(12);
-});
-
 /** The mean wait, in holds, of calls that come while two workers take each lock in turns. */
 async function holdsWaited(call: "set" | "nested", aMs: number, bMs: number): Promise<number> {
   const { cluster, startProgram, resultOf, pass } = await scriptedWithSdk(1);
@@ -77,21 +73,16 @@ test.each([
   },
 );
 
-test.each([9, 10])(
-  "at cluster version %i, a set's wait ends with wait_timeout",
-  async (version) => {
-    const { startProgram, resultOf } = await scriptedWithSdk(1, { versions: [version] });
-    const { locks } = startProgram().client;
-    unwrap(await resultOf(locks.acquire("b", terms)));
-    for (const waitMs of [1, 500, 3_000]) {
-      const all = await resultOf(locks.acquireAll(["a", "b"], { ...terms, waitMs }));
-      expect(all).toMatchObject({ error: { code: "wait_timeout" } });
-    }
-    expect(unwrap(await resultOf(locks.list())).items).toMatchObject([
-      { name: "b", queueLength: 0 },
-    ]);
-  },
-);
+test("a set's wait ends with wait_timeout", async () => {
+  const { startProgram, resultOf } = await scriptedWithSdk(1);
+  const { locks } = startProgram().client;
+  unwrap(await resultOf(locks.acquire("b", terms)));
+  for (const waitMs of [1, 500, 3_000]) {
+    const all = await resultOf(locks.acquireAll(["a", "b"], { ...terms, waitMs }));
+    expect(all).toMatchObject({ error: { code: "wait_timeout" } });
+  }
+  expect(unwrap(await resultOf(locks.list())).items).toMatchObject([{ name: "b", queueLength: 0 }]);
+});
 
 test("breaking a lock that was waited for ends the hold of all", async () => {
   const { startProgram, resultOf, pass, until } = await scriptedWithSdk(1);
@@ -141,18 +132,4 @@ test("using rejects an option that several locks do not have", async () => {
   await expect(locks.using(["a", "b"], shared, () => {})).rejects.toThrow(
     /limit only with a single/,
   );
-});
-
-test("at cluster version 8, a caller of several locks still gets them, and they end together", async () => {
-  const { startProgram, resultOf, pass, until } = await scriptedWithSdk(1, { versions: [8] });
-  const { locks } = startProgram().client;
-  const taken = await resultOf(Promise.all(["a", "b"].map((name) => locks.acquire(name, terms))));
-  const all = startProgram().client.locks.acquireAll(["a", "b"], terms);
-  for (const hold of taken) {
-    await pass(200);
-    await resultOf(unwrap(hold).release());
-  }
-  const hold = unwrap(await resultOf(all));
-  unwrap(await resultOf(locks.break("b")));
-  await until(() => hold.signal.aborted, 6_000);
 });

@@ -61,12 +61,9 @@ export async function contend(
   call: ContendedCall,
   count: number,
   clients: number,
-  { workMs = 10, versions }: { readonly workMs?: number; readonly versions?: number[] } = {},
+  { workMs = 10 } = {},
 ): Promise<Counts> {
-  const { cluster, startProgram, resultOf, until } = await scriptedWithSdk(
-    3,
-    versions && { versions },
-  );
+  const { cluster, startProgram, resultOf, until } = await scriptedWithSdk(3);
   const { config } = startProgram().client;
   const revision = async () => unwrap(await resultOf(config.put("key", {}))).modRevision;
   const processes = Array.from({ length: clients }, () => startProgram());

@@ -9,7 +9,6 @@ const terms = { ttlMs: 15_000 };
 const ways: Record<string, (client: KeyholdClient, work: (hold: Hold) => void) => unknown> = {
   "locks.using": ({ locks }, work) => locks.using("a", terms, work),
   "locks.using of a set": ({ locks }, work) => locks.using(["a", "b"], terms, work),
-  "locks.once": ({ locks }, work) => locks.once("a", { ...terms, tick: 1 }, work),
   "jobs.run": ({ jobs }, work) => jobs.run("a", { ...terms, tick: 1 }, work),
   "jobs.run of a job that fails": ({ jobs }, work) =>
     jobs.run("a", { ...terms, tick: 1 }, (hold) => {
@@ -53,19 +52,14 @@ describe.each([
   });
 });
 
-test.each([9, 10])(
-  "at cluster version %i, a set that got only some of its locks in time keeps none",
-  async (version) => {
-    const { startProgram, resultOf, pass } = await scriptedWithSdk(1, { versions: [version] });
-    const { locks } = startProgram().client;
-    const first = unwrap(await resultOf(locks.acquire("a", terms)));
-    unwrap(await resultOf(locks.acquire("b", terms)));
-    const all = startProgram().client.locks.acquireAll(["a", "b"], { ...terms, waitMs: 2_000 });
-    await pass(500);
-    unwrap(await resultOf(first.release()));
-    expect(await resultOf(all)).toMatchObject({ error: { code: "wait_timeout" } });
-    expect(unwrap(await resultOf(locks.list())).items).toMatchObject([
-      { name: "b", queueLength: 0 },
-    ]);
-  },
-);
+test("a set that got only some of its locks in time keeps none", async () => {
+  const { startProgram, resultOf, pass } = await scriptedWithSdk(1);
+  const { locks } = startProgram().client;
+  const first = unwrap(await resultOf(locks.acquire("a", terms)));
+  unwrap(await resultOf(locks.acquire("b", terms)));
+  const all = startProgram().client.locks.acquireAll(["a", "b"], { ...terms, waitMs: 2_000 });
+  await pass(500);
+  unwrap(await resultOf(first.release()));
+  expect(await resultOf(all)).toMatchObject({ error: { code: "wait_timeout" } });
+  expect(unwrap(await resultOf(locks.list())).items).toMatchObject([{ name: "b", queueLength: 0 }]);
+});

@@ -13,7 +13,7 @@ import { holdSamples, type SampleCall, samples } from "../clients/sdk-samples.ts
 import { scriptedWithSdk } from "../scripted-sdk.ts";
 
 /** The exceptions in docs/guarantees.md: an acquire, and a call that waits for other clients. */
-const unordered = ["locks.once", "barriers.arrive"];
+const unordered = ["barriers.arrive"];
 /** A later write may come between their requests. */
 const ofSeveralRequests = [
   "config.update",

@@ -9,8 +9,6 @@ import type { ProtectionSettings } from "../../../src/settings/protections.ts";
 export class Release {
   /** What the next process runs with, if this machine differs from `RunOptions.protections`. */
   protections: ProtectionSettings | undefined;
-  /** False for a release before 0.5.0, which neither reports nor queries that a node is stopping. */
-  reportsStopping = true;
   readonly #installs: { readonly atMs: number; readonly version: number }[];
 
   constructor(version = clusterVersionSupported) {

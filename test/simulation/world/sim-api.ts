@@ -41,7 +41,7 @@ export const balancerHosts = ["balancer:2", "gateway:2"] as const;
 export const simApiLimits: ApiLimits = {
   ...testLimits,
   requestTimeoutMs: 2_000,
-  acquireHoldMsMax: 20_000,
+  longPollMsMax: 20_000,
   watch: {
     ...testLimits.watch,
     windowPackets: 4,

@@ -231,8 +231,7 @@ export class SimNode implements NodeView {
     void process.service.roster(discovery).then((roster) => {
       if (!process.alive) return;
       process.onGone.delete(gone);
-      const isStopping = this.release.reportsStopping ? roster.isStopping : undefined;
-      respond({ ...response, roster: { clusterName, ...roster, isStopping } });
+      respond({ ...response, roster: { clusterName, ...roster } });
     });
   }
 

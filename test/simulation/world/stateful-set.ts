@@ -137,7 +137,7 @@ export class StatefulSet {
       const { scheduler } = this.cluster;
       const { process } = node;
       scheduler.promised();
-      if (process === null || !node.release.reportsStopping) return Promise.resolve("running");
+      if (process === null) return Promise.resolve("running");
       const later = (run: () => void) =>
         node.enter(process, () => {
           scheduler.promised();
@@ -153,19 +153,15 @@ export class StatefulSet {
   portsOf(node: SimNode, later: (run: () => void) => void): DiscoveryPorts {
     return {
       clusterSize: () => this.clusterSize,
-      stateOf: (member) =>
-        memberState(member, {
-          query: ({ id }) =>
-            new Promise((resolve) =>
-              this.cluster.calls.queryIdentity(
-                node,
-                id,
-                (it) => later(() => resolve(it ?? undefined)),
-                {},
-              ),
-            ),
-          refusesConnections: async (url) => this.nodeOf(new URL(url).hostname).listener === null,
-        }),
+      stateOf: ({ id }) =>
+        new Promise((resolve) =>
+          this.cluster.calls.queryIdentity(
+            node,
+            id,
+            (it) => later(() => resolve(memberState(it ?? undefined))),
+            {},
+          ),
+        ),
       resolve: (url) => {
         if (url !== "http://all:1") return Promise.resolve(ok([url]));
         const urls = [...this.#pods].filter(this.isListed).map((name) => addressOf(name).peerUrl);

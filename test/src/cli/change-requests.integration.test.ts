@@ -2,10 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { changeRequestsSinceVersion } from "../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
-import { until } from "../../kit/until.ts";
 import { endAll, keyhold } from "./command.ts";
 import { Terminal } from "./pty.ts";
 
@@ -14,10 +12,6 @@ let api: GuardedApi;
 let ann: string;
 beforeAll(async () => {
   api = await startGuardedApi();
-  await until(
-    "the version",
-    () => api.on.service.status().clusterVersion >= changeRequestsSinceVersion,
-  );
   ann = await api.principal(
     [
       { kind: "config", verbs: ["read"], prefix: "prod/" },
@@ -77,7 +71,7 @@ test("a file is proposed, amended, reviewed and approved as a whole, and then ro
   expect((await run(admin, `request reject ${other}`)).status).toBe(3);
 });
 
-test("on a terminal, approve and staged put ask, and an amendment during the question is not approved", async (context) => {
+test("on a terminal, approve asks, and an amendment during the question is not approved", async (context) => {
   const answer = async (line: string, text: string, meanwhile = async () => {}) => {
     const env = { KEYHOLD_ENDPOINTS: api.on.url, KEYHOLD_TOKEN: api.admin, NO_COLOR: "1" };
     const terminal = new Terminal(context, `${process.execPath} ${keyholdMain} ${line}`, { env });
@@ -88,9 +82,6 @@ test("on a terminal, approve and staged put ask, and an amendment during the que
     return terminal.screen;
   };
   const id = await outputOf(ann, "request propose prod/asked 1 -o raw");
-  expect(await answer("staged put prod/asked 9", "n\n")).toContain(
-    `This replaces change request ${id} of ann.`,
-  );
   const amend = async () =>
     void (await outputOf(ann, `request propose --amend ${id} prod/asked 2`));
   expect(await answer(`request approve ${id}`, "y\n", amend)).toMatch(

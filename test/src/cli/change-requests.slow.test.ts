@@ -211,22 +211,6 @@ test("an amendment keeps a proposed rollout, unless it is told to drop it", asyn
   expect(await outputOf("bob", `request show ${id}`)).not.toContain("Rollout");
 });
 
-test("staged put warns when it replaces more than the caller's own value", async () => {
-  const warningOf = async (who: keyof typeof tokens, key: string) => {
-    const { status, stderr } = await run(who, `staged put ${key} 9`);
-    expect(status, stderr).toBe(0);
-    return stderr;
-  };
-  expect(await warningOf("ann", "p/st/a")).toBe("");
-  expect(await warningOf("ann", "p/st/a")).toBe("");
-  expect(await warningOf("cy", "p/st/a")).toContain(
-    "a pending change to p/st/a that you cannot see",
-  );
-  expect(await warningOf("bob", "p/st/a")).toMatch(/replaced change request \d+ of cy\./);
-  const id = await propose("ann", "p/st/b 1 p/st/c 1");
-  expect(await warningOf("ann", "p/st/b")).toContain(`a part of your change request ${id}`);
-});
-
 /** Five keys change after the returned revision, and the earlier value of `purged` is purged. */
 async function release(prefix: string): Promise<number> {
   let good = 0;

@@ -28,7 +28,7 @@ beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), "keyhold-verbs-"));
   const args = ["--data-dir", join(directory, "data"), "--log-level", "warn"];
   // A link that a test disconnects has its own port.
-  const dev = await startDev(3, args, { env: { KEYHOLD_API_HOSTS: "127.0.0.1" } });
+  const dev = await startDev(3, args, { env: { KEYHOLD_ALLOWED_HOSTS: "127.0.0.1" } });
   cluster = dev;
   env = {
     KEYHOLD_ENDPOINTS: dev.endpoints,

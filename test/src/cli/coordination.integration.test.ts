@@ -66,14 +66,12 @@ test("values are rolled out, approved, compared and rolled back, until the histo
   expect(await outputOf("rollout show app/size -o raw")).toBe("5");
   await outputOf("rollout promote app/size");
   expect(await outputOf("history app/size")).toContain("1, and 2 for 5%");
-  const approved = await outputOf(
-    `staged approve app/new ${await outputOf("staged put app/new 3 -o raw")} -o raw`,
-  );
+  const latest = await outputOf("put app/new 3 -o raw");
   expect(await outputOf(`history app/size --diff ${before}`)).toMatch(/\(all\) +1 +2/);
   expect((await keyhold(`rollback app/size --to ${before}`)).stderr).toContain("For a single key");
   expect(await outputOf(`rollback app/ --to ${before}`)).toMatch(
     /app\/size +restored\napp\/new +deleted/,
   );
-  await outputOf(`compact ${approved}`);
+  await outputOf(`compact ${latest}`);
   expect((await keyhold(`rollback app/ --to ${before}`)).stderr).toContain("compacted");
 });

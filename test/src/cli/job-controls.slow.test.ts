@@ -81,14 +81,13 @@ test("ls, show and doctor say who paused a job, when and why, until it is resume
   expect(await keyhold("job ls noted")).toEqual(before);
 });
 
-test("in a pause, job once and lock run --every run nothing, say why, and exit with 0", async () => {
+test("in a pause, job once runs nothing, says why, and exits with 0", async () => {
   await complete("quiet", "succeeded");
   await keyhold("job pause quiet -r a-move");
-  for (const line of ["job once quiet --tick 2026-01-06", "lock run quiet --every 1h"])
-    expect(await keyhold(`${line} -- false`)).toMatchObject({
-      status: 0,
-      stderr: expect.stringMatching(/paused.*a-move/),
-    });
+  expect(await keyhold("job once quiet --tick 2026-01-06 -- false")).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(/paused.*a-move/),
+  });
   expect((await jobOf("quiet")).runs).toHaveLength(1);
 });
 

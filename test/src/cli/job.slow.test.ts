@@ -24,7 +24,7 @@ const silent = { status: 0, stdout: "", stderr: "" };
 const hostile = "\u001b[2J\nforged";
 const escaped = "\\u001b[2J\\nforged";
 
-/** Starts a run, with `jobs.run` or `locks.once`, that lasts until the test ends. */
+/** Starts a run that lasts until the test ends. */
 function hang(run: (job: () => Promise<void>) => Promise<unknown>): Promise<void> {
   return new Promise((started) => {
     const ended = run(
@@ -153,15 +153,6 @@ test("ls, show and doctor report a failing job, and its error stays text", async
   expect(shown.stdout + doctor.stdout).not.toContain("\u001b");
 });
 
-test("lock run --every still exits with 0 behind a hung run, but says so", async () => {
-  await hang((job) => client.locks.once("old", { tick: 1, ttlMs: 60_000, owner: "web-2" }, job));
-  expect(await keyhold("lock run old --tick 1 -- false")).toEqual(silent);
-  expect(await keyhold("lock run old --every 1h -- false")).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining("web-2"),
-  });
-});
-
 const findingsFor = (...pages: object[]) =>
   jobFindings({ jobs: { list: async () => pages.shift() } }, (action, name) => `${action} ${name}`);
 const page = (cursor: string | null, ...healths: string[]) => ({
@@ -203,7 +194,6 @@ test("doctor notes ten paused jobs, counts the others, and calls none of them he
 });
 
 test.each([
-  ["not_found", []],
   ["permission_denied", [{ level: "ok", what: expect.stringContaining("not checked") }]],
   ["no_leader", [{ level: "warning" }]],
 ])("doctor calls no job healthy when listing them fails with %s", async (code, findings) => {

@@ -10,8 +10,8 @@ import { afterAll, beforeAll, describe, expect, type TestContext, test } from "v
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { blocksOf, outputPattern, readPage } from "../../docs/pages.ts";
 import { freeBasePort } from "../../kit/ports.ts";
-import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { projectRoot } from "../../kit/project-root.ts";
+import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
 import { eventually } from "../../kit/until.ts";
 import { endAll, keyhold, Running, startDev } from "./command.ts";
@@ -195,7 +195,7 @@ describe("on a cluster", () => {
     ],
     ["job show purge", /^Paused: {7}by admin at .*\n {14}\S.* sale$/m],
     ["audit --action jobRetried", /purge {2}(details: )?2026-01-05T00:00:00Z/],
-    ["lock run purge --every 1h -- false", /^Skipped purge: the job .* is paused\.$/m],
+    ["job once purge --tick 2026-02-01 -- false", /^Skipped purge: the job .* is paused\.$/m],
     ["doctor", /^warning {2}the job ledger is failing\n {9}Action: .*\n {9}\S/m],
   ] as const)("%s fits 80 columns", async ([command, shown], context) => {
     const screen = await run(context, `keyhold ${command}`);
@@ -365,7 +365,6 @@ describe("on a cluster", () => {
     ["snapshot save -", /standard output is a terminal/],
     ["job once twice --tick 1 -- true", /Skipped twice/],
     ["job retry retried --wait 1ms", /Waiting for a scheduler/],
-    ["lock run yearly --every 3650d -- true", /Skipped/],
   ] as const)("%s says more on a terminal than in a pipe", async ([command, shown], context) => {
     if (command.includes("retried"))
       await keyhold(["job", "once", "retried", "--tick", "1", "--", "false"], { env });

@@ -355,43 +355,6 @@ describe("render", { timeout: 60_000 }, () => {
   });
 });
 
-describe("a scheduled job", { timeout: 60_000 }, () => {
-  const lastRun = async (name: string) => {
-    const entry = await client.config.get(`${name}/last-run`);
-    return entry.ok ? entry.value.value : undefined;
-  };
-
-  test("runs once per period, and the other callers succeed silently", async () => {
-    const call = () =>
-      start("lock run hourly --every 3650d -- sh -c", "echo $KEYHOLD_TICK >>events").ended();
-    const ends = [...(await Promise.all([call(), call()])), await call()];
-    expect(ends).toEqual(Array(3).fill({ status: 0, stdout: "", stderr: "" }));
-    expect(await lastRun("hourly")).toMatchObject({
-      tick: Number(read("events")),
-      outcome: "succeeded",
-    });
-  });
-
-  test("that fails passes on its exit code, and is not run again", async () => {
-    const call = () => start("lock run failing --tick 7 --rerun -- sh -c", "exit 9").ended();
-    expect([(await call()).status, (await call()).status]).toEqual([9, 0]);
-    expect(await lastRun("failing")).toMatchObject({ tick: 7, outcome: "failed" });
-  });
-
-  test("that is killed is run again only with --rerun", async () => {
-    const call = async (flags: string, program: string) =>
-      (await start(`lock run rerun ${flags} -- sh -c`, program).ended()).status;
-    expect(await call("--tick 1", "kill -9 $$")).toBe(137);
-    expect(await call("--tick 1", "exit 9")).toBe(0);
-    expect(await call("--tick 1 --rerun", "true")).toBe(0);
-    expect(await lastRun("rerun")).toMatchObject({ attempt: 2, outcome: "succeeded" });
-  });
-
-  test.each(["--rerun", "--every 0s", "--tick 1 --limit 2"])("rejects %s", async (flags) => {
-    expect((await start(`lock run x ${flags} -- true`).ended()).status).toBe(2);
-  });
-});
-
 test("env, render and export let later layers win", { timeout: 60_000 }, async () => {
   const stored = { "all/host": "h", "all/pool-size": 1, "web/port": 2, "web/prod/port": 3 };
   for (const [name, value] of Object.entries(stored)) await put(`l/${name}`, value);

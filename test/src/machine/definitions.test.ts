@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../src/codec/command-codec.ts";
 import { itemBytes } from "../../../src/machine/commands/definition.ts";
 import { MalformedCommand } from "../../../src/machine/commands/fields.ts";
-import { commandSize, contentSinceVersion } from "../../../src/machine/commands/table.ts";
+import { commandSize } from "../../../src/machine/commands/table.ts";
 import { make } from "./machine-fixture.ts";
 
 const role = (...grants: object[]) => ({ kind: "rolePut", name: "r", grants });
@@ -16,33 +16,21 @@ const decoded = (body) => decodeCommand(encodeCommand({ caller: null, request: n
 const set = { ...make.acquire("a"), others: ["b", "c"] };
 
 test.each([
-  ["an exclusive acquire", 1, make.acquire("a", { waitMs: 5, owner: "me" })],
-  ["an exclusive acquire with a lease", 1, make.acquireWith("l1", "a")],
-  ["a shared acquire", 5, make.acquire("a", { limit: 2 })],
-  ["a shared acquire with a lease", 5, { ...make.acquireWith("l1", "a"), limit: 100 }],
-  ["an acquire of a set", 10, set],
-  ["an acquire of several locks", 1, make.acquireAll(["a", "b"])],
-  ["a break with a fence", 11, { ...make.breakLock("a"), fence: 1 }],
-  [
-    "a role",
-    1,
-    role(grant("config", { exact: "a" }), grant("lock", { prefix: "b" }), grant("lease")),
-  ],
-  ["a role with seven verbs", 8, role({ ...grant("config"), verbs: Array(7).fill("read") })],
-])(
-  "%s is read back as it was written, and its content needs cluster version %i",
-  (_, version, body) => {
-    expect(decoded(body)).toEqual(body);
-    expect(contentSinceVersion(body)).toBe(version);
-  },
-);
+  ["an exclusive acquire", make.acquire("a", { waitMs: 5, owner: "me" })],
+  ["an exclusive acquire with a lease", make.acquireWith("l1", "a")],
+  ["a shared acquire", make.acquire("a", { limit: 2 })],
+  ["a shared acquire with a lease", { ...make.acquireWith("l1", "a"), limit: 100 }],
+  ["an acquire of a set", set],
+  ["an acquire of several locks", make.acquireAll(["a", "b"])],
+  ["a break with a fence", { ...make.breakLock("a"), fence: 1 }],
+  ["a role", role(grant("config", { exact: "a" }), grant("lock", { prefix: "b" }), grant("lease"))],
+  ["a role with seven verbs", role({ ...grant("config"), verbs: Array(7).fill("read") })],
+])("%s is read back as it was written", (_, body) => {
+  expect(decoded(body)).toEqual(body);
+});
 
 describe.each([0, 1, 2])("at index %i of a list", (index) => {
   const roleWith = (one: object) => role(...Array(3).fill(grant("config")).with(index, one));
-
-  test("a grant to override needs cluster version 8", () => {
-    expect(contentSinceVersion(roleWith({ ...grant("config"), verbs: ["override"] }))).toBe(8);
-  });
 
   test.each([{ prefix: "a" }, { exact: "a" }])("a grant on the leases %j is malformed", (scope) => {
     expect(() => decoded(roleWith(grant("lease", scope)))).toThrow("for all of its kind");

@@ -343,8 +343,7 @@ export function bodyOf(plan: Plan, model: NaiveModel): CommandBody | undefined {
       };
     }
     case "break":
-      if (ttlMs % 2 === 0)
-        return { kind: "lockBreak", ...held };
+      if (ttlMs % 2 === 0) return { kind: "lockBreak", ...held };
       return { kind: "lockBreak", name, ...(plan.existing && { reason: "why" }) };
     case "ask":
       return { kind: "lockAsk", name, by: "cy", reason: stale ? null : "why" };
@@ -452,11 +451,7 @@ export function callerOf(token: string | null, model: NaiveModel): PrincipalCall
 }
 
 /** Runs a plan on the model, and makes the entry that it is. */
-export function stepModel(
-  model: NaiveModel,
-  plan: Plan,
-  index: number,
-) {
+export function stepModel(model: NaiveModel, plan: Plan, index: number) {
   const body = bodyOf(plan, model);
   // A retry must name the same lock, because the machine trusts the fingerprint.
   const caller = callerOf(plan.who, model);

@@ -2,10 +2,8 @@
 import { describe, expect, test } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../src/codec/command-codec.ts";
 import { thisNode, type Verb, verbs } from "../../../src/machine/caller.ts";
-import { contentSinceVersion } from "../../../src/machine/commands/table.ts";
 import { auditRecordsMax } from "../../../src/machine/limits.ts";
 import { runQuery } from "../../../src/machine/reads/run-query.ts";
-import { softwareVersion, VersionCheck } from "../../../src/service/version-check.ts";
 import { MachineFixture, make } from "./machine-fixture.ts";
 
 const override = "INC-42";
@@ -77,8 +75,7 @@ describe.each(writes)("$kind with an override", (write) => {
     expect([machine.revision, overridesOf(machine)]).toEqual([2, []]);
   });
 
-  test("waits for cluster version 8, and keeps its reason and origin in the log", () => {
-    expect(contentSinceVersion(body)).toBe(8);
+  test("keeps its reason and origin in the log", () => {
     const origin = { address: "10.0.0.7", requestId: "r1" };
     const command = { caller: null, request: null, body, origin };
     expect(decodeCommand(encodeCommand(command))).toEqual(command);
@@ -172,22 +169,6 @@ describe("a rollout that an override has started", () => {
     expect(valueIn(machine)).toBe("2");
     expect(overridesOf(machine).map(({ about }) => about[0])).toEqual([override, "faster"]);
   });
-});
-
-test("a role with the permission, and the origin of a rule's change, wait for cluster version 8", () => {
-  const role = (granted: readonly Verb[]) =>
-    contentSinceVersion({
-      kind: "rolePut",
-      name: "r",
-      grants: [{ kind: "config", verbs: granted, prefix: "" }],
-    });
-  expect([role(ordinary), role(["override"])]).toEqual([1, 8]);
-
-  const origin = { address: "10.0.0.7", requestId: "r1" };
-  const check = new VersionCheck("n1", softwareVersion);
-  const originAt = (version: number) =>
-    check.originOf({ origin, body: make.put(policyKey, "{}") }, MachineFixture.at(version).tables);
-  expect([originAt(7), originAt(8)]).toEqual([{}, { origin }]);
 });
 
 describe("the audit log has a record of a policy", () => {

@@ -10,7 +10,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { callerSinceVersion } from "../../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import {
   adminTokenFile,
   createFirstAdmin,
@@ -27,7 +27,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 async function nodeWithoutAdmin() {
   const real = await startRealNode();
   onTestFinished(() => real.stop());
-  await until(() => real.node.status().clusterVersion >= callerSinceVersion);
+  await until(() => real.node.status().clusterVersion >= clusterVersionSupported);
   return real;
 }
 

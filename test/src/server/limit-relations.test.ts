@@ -10,8 +10,8 @@ test("the limits of a node do not conflict, whatever its settings are", () => {
     const limits = {
       ...testLimits,
       requestTimeoutMs: options.requestTimeoutMs[bound],
-      acquireHoldMsMax: options.acquireHoldMsMax[bound],
-      valueBytesMax: options.bodyBytesMax[bound],
+      longPollMsMax: options.longPollMsMax[bound],
+      valueBytesMax: options.valueBytesMax[bound],
       watch: {
         ...watch,
         watchesMax: options.watchesMax[bound],

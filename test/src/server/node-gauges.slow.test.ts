@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { exportedName, metricSpecs } from "../../../api/metrics/definitions.ts";
+import { metricSpecs } from "../../../api/metrics/definitions.ts";
 import { createTestCluster } from "../../../src/server/test-cluster.ts";
 
 test("the metrics show that the operations of a batch share log entries and log writes", async () => {
@@ -8,7 +8,7 @@ test("the metrics show that the operations of a batch share log entries and log 
   const counts = async () => {
     const text = await (await fetch(`${url}/metrics`)).text();
     const count = (name: string) =>
-      Number(new RegExp(`^keyhold_log_${name} (\\d+)$`, "m").exec(text)?.[1]);
+      Number(new RegExp(`^keyhold_log_${name}_total (\\d+)$`, "m").exec(text)?.[1]);
     return { entries: count("entries"), writes: count("writes") };
   };
   const before = await counts();
@@ -31,7 +31,7 @@ test("the metrics show that the operations of a batch share log entries and log 
   expect(after.writes - before.writes).toBeLessThan(10);
 });
 
-test("a node exports every metric in the table, and each released counter under both names", async () => {
+test("a node exports every metric in the table", async () => {
   await using cluster = await createTestCluster();
   const [url] = cluster.endpoints;
   const batch = { method: "POST", headers: { "content-type": "application/json" } };
@@ -42,14 +42,9 @@ test("a node exports every metric in the table, and each released counter under 
   for (const operations of [2, 4]) {
     await fetch(`${url}/v1/batch`, { ...batch, body });
     text = await (await fetch(`${url}/metrics`)).text();
-    expect(text).toContain(`\nkeyhold_batch_operations ${operations}\n`);
     expect(text).toContain(`\nkeyhold_batch_operations_total ${operations}\n`);
   }
-  const types = Object.entries(metricSpecs).flatMap(([name, spec]) =>
-    exportedName(name, spec) === name
-      ? [`${name} ${spec.type}`]
-      : [`${name} gauge`, `${name}_total counter`],
-  );
+  const types = Object.entries(metricSpecs).map(([name, { type }]) => `${name} ${type}`);
   const missing = types.filter((type) => !text.includes(`# TYPE ${type}\n`));
   // This node has no backup schedule.
   expect(missing).toEqual(types.filter((type) => type.startsWith("keyhold_backup")));

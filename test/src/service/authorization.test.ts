@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { readMeta } from "../../../src/machine/state/meta.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import type { Driver } from "../../../src/replica/driver.ts";
 import { Authorizer } from "../../../src/service/authorization.ts";
@@ -151,13 +150,10 @@ test.each([
   },
 );
 
-test.each([
-  [6, { kind: "jwt" }],
-  [7, { kind: "signOn", groups: ["group:web"], displayName: "Ada" }],
-])("at cluster version %i, a person's credential is %j", async (clusterVersion, credential) => {
-  const { tables, machine, access } = start();
+test("a person's credential has their name, and those of their groups that are stored", async () => {
+  const { machine, access } = start();
+  const credential = { kind: "signOn", groups: ["group:web"], displayName: "Ada" };
   machine.do({ kind: "principalPut", name: "group:web", roles: ["reader"] });
-  tables.put("meta", "state", { ...readMeta(tables), clusterVersion });
   const person = { groups: ["group:unknown", "group:web"], displayName: "Ada" };
   const proof = { jwtPrincipal: "ada", expiresAtMs: 2_000, person };
   expect(await access.identify(proof, { timeoutMs: 1 })).toEqual({

@@ -6,32 +6,8 @@ const learner = toNodeId("d.i0123abcd");
 const options = { deadMs: 1000, onChanged: () => {}, stateOf: async () => "running" as const };
 const node = { monotonicMs: () => 0, isStopping: () => false };
 
-test.each([
-  { version: 5, changes: 0 },
-  { version: 6, changes: 1 },
-  { version: 0, changes: 1 },
-])(
-  "beside a member that has published version $version, a registration starts $changes changes",
-  ({ version, changes }) => {
-    const started: unknown[] = [];
-    const membership = { voters: ["a", "b"], votersOutgoing: [], learners: [], learnersNext: [] };
-    const driver = {
-      raft: { status: { role: "leader", membership, memberships: [], appliedIndex: 1 } },
-      tables: { get: (_table: string, id: string) => ({ version: id === "b" ? version : 6 }) },
-      changeMembership: (request: unknown) => started.push(request),
-    };
-    const autopilot = new Autopilot(
-      { isEnabled: true, clusterSize: () => 3, ...options },
-      driver as never,
-      node,
-    );
-    autopilot.register(learner, { peerUrl: "http://d:1", apiUrl: "http://d:2" }, 0);
-    expect(started).toHaveLength(changes);
-  },
-);
-
-/** The leader of five voters, of which `outdated` have published version 5. */
-function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
+/** The leader of five voters. */
+function leading({ silent, learners = [], clusterSize = () => 5 }) {
   const started = [];
   const membership = {
     voters: [..."abcde"],
@@ -52,7 +28,7 @@ function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
         })),
       promotionError: () => null,
     },
-    tables: { get: (_table, id) => ({ version: outdated.includes(id) ? 5 : 6 }) },
+    tables: { get: () => ({}) },
     changeMembership: ({ change }) => started.push(change),
   };
   const autopilot = new Autopilot(
@@ -67,34 +43,18 @@ function upgrading({ outdated, silent, learners = [], clusterSize = () => 5 }) {
   return { autopilot, register, started };
 }
 
-test("a node that lost its volume before its upgrade registers, and replaces its old self", async () => {
-  const joining = upgrading({ outdated: ["d"], silent: ["d"] });
+test("a node that lost its volume registers, and replaces its old self", async () => {
+  const joining = leading({ silent: ["d"] });
   expect(joining.register(learner)).toBe(undefined);
   expect(joining.started).toMatchObject([{ kind: "addLearner", id: learner }]);
-  const joined = upgrading({ outdated: ["d"], silent: ["d"], learners: [learner] });
+  const joined = leading({ silent: ["d"], learners: [learner] });
   joined.autopilot.check(1, 0);
   await expect.poll(() => joined.started).toEqual([{ kind: "replace", id: "d", by: learner }]);
 });
 
-test("two nodes that lost their volumes before their upgrade do not block each other", () => {
-  const { register, started } = upgrading({ outdated: ["d", "e"], silent: ["d", "e"] });
-  expect(register(learner)).toMatch(/^e runs an earlier release/);
-  expect(register("e.i0123abcd")).toBe(undefined);
-  expect(started).toMatchObject([{ kind: "addLearner", id: "e.i0123abcd" }]);
-});
-
-test("an outdated member that responds blocks a node of the same name", () => {
-  expect(upgrading({ outdated: ["d"], silent: [] }).register(learner)).toMatch(
-    /^d runs an earlier release/,
-  );
-  const joined = upgrading({ outdated: ["d"], silent: [], learners: [learner] });
-  expect(joined.register("f.i0123abcd")).toMatch(/^d runs an earlier release/);
-});
-
 test("a voter that was dead before a scale-down is removed only after a further silence", () => {
   let size = 5;
-  const { autopilot, started } = upgrading({
-    outdated: [],
+  const { autopilot, started } = leading({
     silent: ["b"],
     clusterSize: () => size,
   });
@@ -159,7 +119,7 @@ test("no change lowers the number of further failures that a cluster of up to se
 
 test("one response of a voter restarts the count of its silence", () => {
   const silent = ["b"];
-  const { autopilot, started } = upgrading({ outdated: [], silent, clusterSize: () => 3 });
+  const { autopilot, started } = leading({ silent, clusterSize: () => 3 });
   autopilot.check(19, 0);
   silent.pop();
   autopilot.check(1, 0);
@@ -168,14 +128,4 @@ test("one response of a voter restarts the count of its silence", () => {
   expect(started).toEqual([]);
   autopilot.check(1, 0);
   expect(started).toEqual([{ kind: "remove", id: "b" }]);
-});
-
-test("an outdated member that responds again no longer counts as replaced", () => {
-  const silent = ["d", "e"];
-  const { autopilot, register } = upgrading({ outdated: ["d", "e"], silent });
-  register(learner);
-  silent.shift();
-  autopilot.check(1, 0);
-  silent.push("d");
-  expect(register("e.i0123abcd")).toMatch(/^d runs an earlier release/);
 });

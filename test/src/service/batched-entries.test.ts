@@ -5,12 +5,6 @@ import type { CommandBody } from "../../../src/machine/command.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { DriverCluster } from "../replica/driver-cluster.ts";
 
-function clusterAt(version: number): DriverCluster {
-  const cluster = DriverCluster.unregistered();
-  for (const machine of cluster.machines) cluster.register(machine, version);
-  return cluster;
-}
-
 type Request = { readonly body: CommandBody; readonly id?: string; readonly caller?: object };
 
 /**
@@ -31,41 +25,35 @@ function run(cluster: DriverCluster, requests: readonly Request[]) {
   return { outcomes, entries: n2.driver.appliedIndex - before };
 }
 
-test.each([
-  { version: 5, entries: 8 },
-  { version: 6, entries: 1 },
-])(
-  "at cluster version $version, eight commands take $entries entries and keep their own outcomes",
-  ({ version, entries }) => {
-    const stranger = { kind: "principal", name: "nobody", credential: { kind: "certificate" } };
-    const result = run(clusterAt(version), [
-      { body: make.put("k", "1"), id: "r1" },
-      { body: make.put("k", "1"), id: "r1" },
-      { body: make.put("k", "2"), id: "r1" },
-      { body: make.put("k", "3"), caller: stranger },
-      { body: make.put("k", "4", { precondition: { kind: "absent" } }) },
-      { body: make.acquire("n") },
-      { body: make.acquire("n", { waitMs: 10_000 }), id: "r2" },
-      { body: make.release("n", "l2", 2) },
-    ]);
-    expect(result).toMatchObject({
-      entries,
-      outcomes: [
-        { version: 1, modRevision: 1 },
-        { version: 1, modRevision: 1 },
-        "requestMismatch",
-        "unauthenticated",
-        "revisionMismatch",
-        { kind: "granted", fence: 2 },
-        { kind: "queued", ticket: 3 },
-        { revision: 4 },
-      ],
-    });
-  },
-);
+test("eight commands take one entry and keep their own outcomes", () => {
+  const stranger = { kind: "principal", name: "nobody", credential: { kind: "certificate" } };
+  const result = run(new DriverCluster(), [
+    { body: make.put("k", "1"), id: "r1" },
+    { body: make.put("k", "1"), id: "r1" },
+    { body: make.put("k", "2"), id: "r1" },
+    { body: make.put("k", "3"), caller: stranger },
+    { body: make.put("k", "4", { precondition: { kind: "absent" } }) },
+    { body: make.acquire("n") },
+    { body: make.acquire("n", { waitMs: 10_000 }), id: "r2" },
+    { body: make.release("n", "l2", 2) },
+  ]);
+  expect(result).toMatchObject({
+    entries: 1,
+    outcomes: [
+      { version: 1, modRevision: 1 },
+      { version: 1, modRevision: 1 },
+      "requestMismatch",
+      "unauthenticated",
+      "revisionMismatch",
+      { kind: "granted", fence: 2 },
+      { kind: "queued", ticket: 3 },
+      { revision: 4 },
+    ],
+  });
+});
 
 test("an entry holds at most 32 commands, and a large value gets its own", () => {
-  const cluster = clusterAt(6);
+  const cluster = new DriverCluster();
   const puts = (length: number, value: string) =>
     Array.from({ length }, (_, i) => ({ body: make.put(`k${i}`, value) }));
   expect(run(cluster, puts(65, "1")).entries).toBe(3);
@@ -73,7 +61,7 @@ test("an entry holds at most 32 commands, and a large value gets its own", () =>
 });
 
 test("a batch stops after four revocations of 64 keys each, and the skipped commands run once in entries of their own", () => {
-  const cluster = clusterAt(6);
+  const cluster = new DriverCluster();
   const grants = Array.from({ length: 8 }, () => ({
     body: { kind: "leaseGrant", ttlMs: 600_000, owner: null },
   }));

@@ -1,13 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { anyone } from "../../../src/machine/caller.ts";
-import { clusterVersionSupported, partBytesSinceVersion } from "../../../src/machine/versions.ts";
-import {
-  type CommandBody,
-  executePrefixDelete,
-  rollbackPrefix,
-} from "../../../src/service/service.ts";
-import { softwareVersion } from "../../../src/service/version-check.ts";
+import type { CommandBody } from "../../../src/service/service.ts";
 import { movedBytesOf } from "../../../src/service/writes/moved-bytes.ts";
 import { newestTables } from "../machine/histories.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
@@ -88,53 +82,6 @@ test.each([
   await setImmediate();
   expect(results).toMatchObject([result, result, result]);
 });
-
-/** The keys `p/0` to `p/69`, which need two commands. */
-async function startWithPrefix(clusterVersion: number) {
-  const software = { ...softwareVersion, supported: clusterVersion };
-  const { cluster, node, send } = start({ software });
-  for (let i = 0; i < 70; i++) await send(make.put(`p/${i}`, "x".repeat(130_000)));
-  const callOf = (requestId: string) => ({
-    service: node,
-    remainingMs: () => options.timeoutMs,
-    reads: () => ({ ...options, consistency: "linearizable", minRevision: null }),
-    writes: () => ({ ...options, requestId }),
-  });
-  return { cluster, node, software, callOf };
-}
-
-const rollback = { prefix: "p/", toRevision: 0, fromRevision: 70, comment: null, exclude: [] };
-
-test.each([
-  ["delete", (call) => executePrefixDelete(call, part("p/"), new Map()), { more: true }],
-  [
-    "rollback",
-    (call) => rollbackPrefix(call, { ...rollback, bytesMax: 2 ** 20, part: { after: null } }),
-    { cursor: expect.any(String) },
-  ],
-])(
-  "until all nodes are upgraded, a part of a %s is as in 1.0.0, and so is its retry",
-  async (_, run, unfinished) => {
-    const { cluster, node, software, callOf } = await startWithPrefix(partBytesSinceVersion - 1);
-    const attempt = async () => {
-      const results = [];
-      void run(callOf("first")).then((result) => results.push(result));
-      while (results.length === 0) await cluster.tick(1).then(() => setImmediate());
-      return results[0];
-    };
-    const first = await attempt();
-    expect(first).toMatchObject({ value: unfinished });
-    expect([...node.inside.tables.range("config", {})]).toHaveLength(70 - 64);
-
-    for (const version of [partBytesSinceVersion, clusterVersionSupported]) {
-      software.supported = version;
-      for (const index of [1, 2]) cluster.member(index).restart();
-      await cluster.tick(200);
-      expect(node.status().clusterVersion).toBe(version);
-      expect(await attempt()).toEqual(first);
-    }
-  },
-);
 
 test("a compaction waits while the checkpoint is behind, and leases still expire on time", async () => {
   const { cluster, node, isBehind, send, keysIn } = start();

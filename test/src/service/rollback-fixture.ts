@@ -14,7 +14,6 @@ export type Shape = {
   readonly good?: string | null;
   readonly bad?: readonly (string | null)[];
   readonly before?: (machine: MachineFixture) => void;
-  readonly clusterVersion?: number;
 };
 
 /** A job has written the `bad` values to `count` keys. */
@@ -30,8 +29,8 @@ export class Incident {
   remainingMs = 100;
   bytesMax = 640_000;
 
-  constructor(count: number, { good = "good", bad = [large], before, clusterVersion }: Shape = {}) {
-    this.machine = new MachineFixture(undefined, clusterVersion);
+  constructor(count: number, { good = "good", bad = [large], before }: Shape = {}) {
+    this.machine = new MachineFixture();
     this.keys = Array.from({ length: count }, (_, i) => `app/${1000 + i}`);
     this.good = good;
     before?.(this.machine);

@@ -26,23 +26,24 @@ const shapes: Record<string, [number, Shape]> = {
   "many small new keys": [6_000, { good: null, bad: ["x".repeat(1_500)] }],
   "keys beside a busy folder": [200, { before: busyNeighbor }],
 };
+/** The share of the quota from which a rollback does not fit, and its error. */
+const limits = { "deleted keys": [1, "quotaExceeded"], "large values": [0.75, "compacted"] };
 const shares = sized([1], [0.5, 0.6, 0.75, 0.9, 1, 1.2]);
 
 test.each(Object.keys(shapes).slice(0, sized(3, undefined)))(
-  "however full the store is, a rollback of %s restores all keys, or none where 1.0.0 fails too",
+  "however full the store is, a rollback of %s restores all keys, or none if they do not fit",
   async (name) => {
     const [count, shape] = shapes[name];
+    const [limit, error] = limits[name] ?? [Infinity];
     for (const share of count > 1_000 ? [1] : shares) {
       const incident = new Incident(count, shape).filled(share);
       // As on a real node, a part is smaller than the reserve for history.
       incident.bytesMax = 320_000;
-      const predicted = await incident.rollBack({ dryRun: true });
-      expect(await incident.rollBack(), `at ${share}`).toBe(predicted);
-      expect(incident.bad.length, `at ${share}`).toBe(predicted === "done" ? 0 : count);
+      const expected = share >= limit ? error : "done";
+      expect(await incident.rollBack({ dryRun: true }), `at ${share}`).toBe(expected);
+      expect(await incident.rollBack(), `at ${share}`).toBe(expected);
+      expect(incident.bad.length, `at ${share}`).toBe(expected === "done" ? 0 : count);
       expect(incident.meta.rollbacks).toBeUndefined();
-      if (predicted === "done") continue;
-      const earlier = new Incident(count, { ...shape, clusterVersion: 11 }).filled(share);
-      expect(await earlier.rollBack(), `at ${share}`).toBe(predicted);
     }
   },
 );
@@ -205,36 +206,11 @@ test("only parts that write are tracked, and only those of the latest 64 rollbac
   expect(part("d", 0, { d: "" })[0]).toBe("b0");
 });
 
-test.each([
-  [12, 0.55, [64, 20]],
-  [13, 0.55, [10, 10, 10, 10, 10, 10, 10, 10, 4]],
-  [12, 0.4, [10, 10, 10, 10, 10, 10, 10, 10, 4]],
-])(
-  "at cluster version %i, in a store that is %d full, the parts are %j",
-  async (clusterVersion, share, parts) => {
-    const incident = new Incident(84, { clusterVersion }).filled(share);
-    expect([await incident.rollBack(), incident.parts, incident.bad]).toEqual(["done", parts, []]);
-  },
-);
-
-test.each([
-  [50, 51, 10],
-  [51, 50, 64],
-])(
-  "at cluster version 12, a part at %i percent of the quota has the same result when retried at %i",
-  async (before, after, keys) => {
-    const incident = new Incident(84, { clusterVersion: 12 });
-    const fromRevision = incident.machine.revision;
-    const partAt = (stateBytes: number) => {
-      incident.status = { stateBytes, stateBytesMax: 100 };
-      return incident.part(null, { fromRevision }, "request");
-    };
-    const first = await partAt(before);
-    expect(first.value.restored).toHaveLength(keys);
-    expect(await partAt(after)).toEqual(first);
-    expect(incident.bad).toHaveLength(84 - keys);
-  },
-);
+test("in a store that is more than half full, each part moves about 1 MiB", async () => {
+  const incident = new Incident(84).filled(0.55);
+  const parts = [10, 10, 10, 10, 10, 10, 10, 10, 4];
+  expect([await incident.rollBack(), incident.parts, incident.bad]).toEqual(["done", parts, []]);
+});
 
 test("other folders give up their history if all of the largest one's is needed", async () => {
   const write = (machine, count) => {

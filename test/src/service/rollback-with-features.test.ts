@@ -80,7 +80,7 @@ test("a replica that starts from the encoded rows reaches the same state", async
       [...machine.tables.range(table, {})].map(([key, record]) => ({
         table,
         key,
-        row: Buffer.from(encodeRow(table, record, 11)).toString("base64"),
+        row: Buffer.from(encodeRow(table, record)).toString("base64"),
       })),
     );
   const { incident } = await begun();
@@ -102,19 +102,6 @@ test("a cluster that is restored from a backup can finish the rollback", async (
   machine.advance(rollbackPauseMsMax - 1);
   incident.settle();
   await expectToFinish(incident);
-});
-
-test("a rollback that began at cluster version 12 is protected from its first part at 13", async () => {
-  const incident = new Incident(100, { clusterVersion: 12, good: null });
-  const { machine } = incident;
-  const fromRevision = machine.revision;
-  const first = await incident.part(null, { fromRevision }, "request");
-  expect(incident.meta.rollbacks).toBeUndefined();
-
-  machine.apply({ kind: "clusterVersion", version: 13 });
-  expect(await incident.part(null, { fromRevision }, "request")).toEqual(first);
-  await incident.part(first.value.cursor, { fromRevision });
-  await expectToFinish(incident.filled(0.95));
 });
 
 test("if the rest of a resumed rollback fits one transaction, its protection ends at the deadline", async () => {

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "vitest";
+import { toFormat9 } from "../../../src/codec/format-9.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import { readinessOf } from "../../../src/service/cluster/readiness.ts";
 import { StateCheck } from "../../../src/service/cluster/state-check.ts";
 import { firstSlice, hashSlice } from "../../../src/service/cluster/state-hash.ts";
-import { softwareVersion } from "../../../src/service/version-check.ts";
+import { encodeRecord } from "../../../src/storage/records.ts";
 import { decodeRow, encodeRow } from "../../../src/storage/rows.ts";
 import { make } from "../machine/machine-fixture.ts";
 import { NodeCluster } from "./node-cluster.ts";
@@ -55,11 +56,6 @@ const corrupt = (tables, key: string) =>
   tables.put("config", key, { ...tables.get("config", key), value: encode("evil") });
 const valueAt = (node, key: string) =>
   new TextDecoder().decode(node.inside.tables.get("config", key)?.value);
-/**
- * At cluster version 6, as during a rolling upgrade, replicas compare their state but report no
- * hashes.
- */
-const beforeReports = { software: { ...softwareVersion, supported: 6 } };
 const large = "x".repeat(200_000);
 
 describe("comparing replicas", () => {
@@ -80,26 +76,13 @@ describe("comparing replicas", () => {
       "a changed counter",
       (tables) => tables.put("meta", "state", { ...tables.get("meta", "state"), leaseCount: 1 }),
     ],
-  ])("a follower reports %s", async (_name, change) => {
-    using test = await started(beforeReports);
+  ])("a follower with %s diverges", async (_name, change) => {
+    using test = await started();
     for (const key of ["a", "z"]) await test.put(key);
     for (let i = 0; i < 6; i++) await test.put(`k${i}`, large);
     change(test.nodes[2].inside.tables);
-    await test.pass();
+    await test.runUntil(() => test.nodes[2].status().diverged);
     expect(test.mismatches()).toEqual([null, null, "n1"]);
-  });
-
-  test("all followers report a corrupt leader, and stop after a pass without a difference", async () => {
-    using test = await started(beforeReports);
-    await test.put("a");
-    const { tables } = test.nodes[0].inside;
-    const good = tables.get("config", "a");
-    corrupt(tables, "a");
-    await test.pass();
-    expect(test.mismatches()).toEqual([null, "n1", "n1"]);
-    tables.put("config", "a", good);
-    await test.pass();
-    expect(test.mismatches()).toEqual([null, null, null]);
   });
 
   test("a follower that applies many entries in one step hashes at the index of each check", async () => {
@@ -115,20 +98,6 @@ describe("comparing replicas", () => {
     }
     expect(test.nodes[2].completedStateChecks).toBeGreaterThan(before + 1);
     expect([...seen, test.cluster.member(2).snapshots]).toEqual([null, 0]);
-  });
-
-  test("a snapshot replaces a corrupt state, and ends the report", async () => {
-    using test = await started(beforeReports);
-    await test.put("a");
-    corrupt(test.nodes[2].inside.tables, "a");
-    await test.pass();
-    expect(test.mismatches()[2]).toBe("n1");
-    test.cluster.member(2).away = true;
-    for (let i = 0; i < 100; i++) await test.put("b", `${i}`);
-    test.cluster.member(2).away = false;
-    await test.pass();
-    expect(test.cluster.member(2).snapshots).toBeGreaterThan(0);
-    expect(test.mismatches()).toEqual([null, null, null]);
   });
 
   test("an interval of 0 adds nothing to the log", async () => {
@@ -296,40 +265,24 @@ describe("a replica that a majority contradicts", () => {
   });
 });
 
-test.each([
-  { applied: 6, checkpointed: 6, diverges: false },
-  { applied: 7, checkpointed: 6, diverges: false },
-  { applied: 7, checkpointed: 7, diverges: true },
-])(
-  "a read replica diverges only if it can request a snapshot after a restart: %o",
-  ({ applied, checkpointed, diverges }) => {
-    const tablesAt = (clusterVersion: number) => ({
-      get: () => ({ clusterVersion, appliedIndex: 5 }),
-      range: () => [],
-    });
-    const membership = { voters: ["n1"], votersOutgoing: [], learners: ["n2"], learnersNext: [] };
-    let hasDiverged = false;
-    const replica = {
-      tables: tablesAt(applied),
-      checkpoint: () => tablesAt(checkpointed),
-      clock: { monotonicMs: () => 0 },
-      status: () => ({ id: "n2", membership }),
-      propose() {},
-      diverge() {
-        hasDiverged = true;
-      },
-    };
-    const check = new StateCheck(replica, 100);
-    check.applied({ kind: "stateCheck", member: "n1", previous: null, slice: firstSlice });
-    check.applied({
-      kind: "stateCheck",
-      member: "n1",
-      previous: { index: 5, hash: "another" },
-      slice: null,
-    });
-    expect([check.mismatch?.leaderId, hasDiverged]).toEqual(["n1", diverges]);
-  },
-);
+test("a read replica diverges if the only voter contradicts it", () => {
+  const membership = { voters: ["n1"], votersOutgoing: [], learners: ["n2"], learnersNext: [] };
+  let hasDiverged = false;
+  const replica = {
+    tables: { get: () => ({ appliedIndex: 5 }), range: () => [] },
+    clock: { monotonicMs: () => 0 },
+    status: () => ({ id: "n2", membership }),
+    propose() {},
+    diverge() {
+      hasDiverged = true;
+    },
+  };
+  const check = new StateCheck(replica, 100);
+  check.applied({ kind: "stateCheck", member: "n1", previous: null, slice: firstSlice });
+  const previous = { index: 5, hash: "another" };
+  check.applied({ kind: "stateCheck", member: "n1", previous, slice: null });
+  expect([check.mismatch?.leaderId, hasDiverged]).toEqual(["n1", true]);
+});
 
 test.each([
   { reports: ["n3", "n1", "n2"], suspects: ["n3"] },
@@ -361,7 +314,6 @@ test("a state from a snapshot is not judged by the hashes of the state before it
   const outcomes: string[] = [];
   const replica = {
     tables,
-    checkpoint: () => tables,
     clock: { monotonicMs: () => 0 },
     status: () => ({ id: "n2", membership }),
     propose() {},
@@ -405,11 +357,16 @@ describe("the hash of a slice", () => {
     for (const value of ["1", "2"]) await test.put("a", value);
     await test.run(make.acquire("n", { ttlMs: 60_000, owner: "é" }));
     const { tables } = test.nodes[0].inside;
-    const stored = (format) =>
-      mapped(tables, (table, row) => decodeRow(table, encodeRow(table, row, format)));
+    const stored = (encode) => mapped(tables, (table, row) => decodeRow(table, encode(table, row)));
+    const inFormat9 = (table, row) =>
+      table === "versions" ? encodeRow(table, row) : encodeRecord(toFormat9(table, row));
     const expected = hashSlice(tables, firstSlice);
     expect(expected.next).toBeNull();
-    for (const other of [stored(9), stored(10), mapped(tables, (_, row) => reversed(row))])
+    for (const other of [
+      stored(inFormat9),
+      stored(encodeRow),
+      mapped(tables, (_, row) => reversed(row)),
+    ])
       expect(hashSlice(other, firstSlice)).toEqual(expected);
   });
 

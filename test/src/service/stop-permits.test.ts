@@ -2,7 +2,6 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { err, ok } from "../../../src/base/result.ts";
 import { announceShutdown, awaitStopPermit } from "../../../src/server/await-stop-permit.ts";
-import { memberState } from "../../../src/server/member-state.ts";
 import { Autopilot } from "../../../src/service/cluster/autopilot.ts";
 
 /** `a` has led since time 0. A permit lasts 10.5 s. */
@@ -52,7 +51,7 @@ function leader(
         })),
       promotionError: () => null,
     },
-    tables: { get: () => ({ version: 6 }) },
+    tables: { get: () => ({}) },
     changeMembership: ({ change }) => started.push(change),
     transferLeadership: ({ to }) => successors.push(to),
   };
@@ -437,7 +436,7 @@ test("a node stops waiting, without a permit, once its peers' names have been de
 });
 
 test.each([
-  { leader: "permits it, as 0.3.0 does", roster: { leaderUrl: "a" } },
+  { leader: "names no obstacle", roster: { leaderUrl: "a" } },
   { leader: "is shutting down", roster: { leaderUrl: "a", isShuttingDown: true } },
 ])("a name that is no member's gets no permit from a leader that $leader", async ({ roster }) => {
   expect(await waiting(() => roster, { name: "x" })).toMatchObject({
@@ -455,7 +454,7 @@ test.each(["b", own])("a node needs no leader if %s knows of a shutdown", async 
 
 test.each([
   { peers: "accept it", name: "c", accepts: true, kind: "permitted" },
-  { peers: "run 0.3.0", name: "c", accepts: false, kind: "unavailable" },
+  { peers: "do not accept it", name: "c", accepts: false, kind: "unavailable" },
   { peers: "do not know the name", name: "x", accepts: false, kind: "notMember" },
 ])(
   "a shutdown goes to all members, and is $kind if they $peers",
@@ -476,31 +475,3 @@ test("a shutdown is not sent to a cluster of another name", async () => {
     asked: [],
   });
 });
-
-/** The state of a node of 0.4.0 whose API URL refuses connections. */
-const refused = () =>
-  memberState(members[1] as never, {
-    query: async () => ({ kind: "established", roster: {} }) as never,
-    refusesConnections: async () => true,
-  });
-
-test("a leader names the URL for which a voter counts as stopping", async () => {
-  const { states, stop } = leader("abc");
-  states["b"] = await refused();
-  expect(await stop("c")).toContain("http://b:7001 refuses");
-});
-
-test.each([
-  ["voter", 5000, { isShuttingDown: false, knownLeaderUrl: "a" }],
-  ["learner", 0, { isShuttingDown: false }],
-  ["member of 0.3.0", 5000, {}],
-])(
-  "under an earlier leader, a %s that refuses connections delays a permit by %i ms",
-  async (_, nowMs, b) => {
-    const result = await waiting((url) => (url === "a" ? { leaderUrl: "a" } : b), {
-      stateOf: async (id, atMs) => (id === "b" && atMs < 5000 ? refused() : "running"),
-    });
-    const blockers = nowMs === 0 ? [] : [expect.stringContaining("http://b:7001 refuses")];
-    expect(result).toMatchObject({ kind: "permitted", nowMs, blockers });
-  },
-);

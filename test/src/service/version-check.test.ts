@@ -8,7 +8,6 @@ import type { CommandBody } from "../../../src/machine/command.ts";
 import { MalformedCommand } from "../../../src/machine/commands/fields.ts";
 import { commandSinceVersion } from "../../../src/machine/commands/table.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
-import { toFence, toRevision } from "../../../src/machine/types.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
 import {
   type SoftwareVersion,
@@ -18,28 +17,28 @@ import {
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { DriverCluster } from "../replica/driver-cluster.ts";
 
-const older: SoftwareVersion = { supported: 1, commandSince: commandSinceVersion };
+const older: SoftwareVersion = { supported: 14, commandSince: commandSinceVersion };
 const newer: SoftwareVersion = {
-  supported: 2,
-  commandSince: { ...commandSinceVersion, lockBreak: 2 },
+  supported: 15,
+  commandSince: { ...commandSinceVersion, lockBreak: 15 },
 };
 const breakLock: CommandBody = { kind: "lockBreak", name: "jobs" };
 
 const versionsOf = (cluster: DriverCluster) =>
   cluster.machines.map(({ driver }) => readMeta(driver.tables).clusterVersion);
 
-describe("an upgrade from version 1 to 2", () => {
+describe("an upgrade from version 14 to 15", () => {
   test("keeps the new command out of the log until the last node runs the new software", () => {
     const cluster = DriverCluster.unregistered(older);
     const { n1, n2, n3 } = cluster;
-    for (const machine of cluster.machines) cluster.register(machine, 1);
+    for (const machine of cluster.machines) cluster.register(machine, 14);
     for (const machine of [n2, n3]) {
       machine.restart(newer);
       cluster.tick(3);
-      cluster.register(machine, 2);
-      expect(versionsOf(cluster)).toEqual([1, 1, 1]);
+      cluster.register(machine, 15);
+      expect(versionsOf(cluster)).toEqual([14, 14, 14]);
       expect(cluster.propose(machine, breakLock)).toEqual([
-        { kind: "upgradeInProgress", needs: 2, clusterVersion: 1 },
+        { kind: "upgradeInProgress", needs: 15, clusterVersion: 14 },
       ]);
     }
     // Old commands continue throughout, from old and new nodes.
@@ -50,9 +49,9 @@ describe("an upgrade from version 1 to 2", () => {
     }
     n1.restart(newer);
     cluster.tick(40);
-    cluster.register(n1, 2);
+    cluster.register(n1, 15);
     cluster.tick(5);
-    expect(versionsOf(cluster)).toEqual([2, 2, 2]);
+    expect(versionsOf(cluster)).toEqual([15, 15, 15]);
     const ends = cluster.propose(n3, breakLock);
     cluster.tick(5);
     expect(ends).toEqual([
@@ -65,10 +64,10 @@ describe("an upgrade from version 1 to 2", () => {
   test("stops a node of the old software that comes back after it, before it applies anything new", () => {
     const cluster = DriverCluster.unregistered(newer);
     const { n3 } = cluster;
-    for (const machine of cluster.machines) cluster.register(machine, 2);
-    expect(versionsOf(cluster)).toEqual([2, 2, 2]);
+    for (const machine of cluster.machines) cluster.register(machine, 15);
+    expect(versionsOf(cluster)).toEqual([15, 15, 15]);
     expect(() => n3.restart(older)).toThrow(
-      "the cluster is at version 2, but this release supports versions up to 1",
+      "the cluster is at version 15, but this release supports versions up to 14",
     );
   });
 
@@ -77,79 +76,83 @@ describe("an upgrade from version 1 to 2", () => {
     const { n1, n2, n3 } = cluster;
     n3.restart(older);
     // It claims more than it can; so would a node that was downgraded after it had said hello.
-    for (const machine of [n1, n2, n3]) cluster.register(machine, 2);
-    expect(n3.fatal.map(String)).toEqual([expect.stringContaining("is at version 2")]);
-    expect(readMeta(n3.driver.tables).clusterVersion).toBe(1);
+    for (const machine of [n1, n2, n3]) cluster.register(machine, 15);
+    expect(n3.fatal.map(String)).toEqual([expect.stringContaining("is at version 15")]);
+    expect(readMeta(n3.driver.tables).clusterVersion).toBe(14);
     expect([n1.fatal, n2.fatal]).toEqual([[], []]);
   });
 });
 
-test("what version 5 added to commands that were there before waits for that version", () => {
-  const cluster = DriverCluster.unregistered();
-  for (const machine of cluster.machines) cluster.register(machine, machine === cluster.n3 ? 4 : 5);
-  const guard = { name: "jobs", fence: toFence(1) };
-  const bodies: readonly CommandBody[] = [
-    { ...make.put("k", "v"), guard },
-    { ...make.remove("k"), guard },
-    { ...make.acquire("jobs"), reentryKey: "me" },
-    { ...make.acquire("jobs"), lockDelayMs: 1 },
-    { ...make.breakLock("jobs"), reason: "why" },
-    make.transaction([{ kind: "version", key: "k", version: 1 }], { k: "v" }),
-    make.put("_policies/prod/", '{"approvalRequired":true}'),
-  ];
-  for (const body of bodies)
-    expect(cluster.propose(cluster.n1, body), body.kind).toEqual([
-      { kind: "upgradeInProgress", needs: 5, clusterVersion: 4 },
-    ]);
+describe("below the minimum version", () => {
+  const of13: SoftwareVersion = { supported: 13, commandSince: commandSinceVersion };
+
+  function upgradedFrom13(): DriverCluster {
+    const cluster = new DriverCluster({ software: of13 });
+    for (const machine of cluster.machines) machine.restart(newer);
+    cluster.tick(40);
+    return cluster;
+  }
+
+  test("every command is rejected until the last member has published a newer version", () => {
+    const cluster = upgradedFrom13();
+    const { n1, n2, n3 } = cluster;
+    for (const machine of [n1, n2]) cluster.register(machine, 15);
+    for (const body of [make.put("k", "v"), make.renew("l1"), make.acquire("a")])
+      expect(cluster.propose(n1, body)).toEqual([
+        { kind: "upgradeInProgress", needs: 14, clusterVersion: 13 },
+      ]);
+
+    cluster.register(n3, 14);
+    const ends = cluster.put(n1, "k");
+    cluster.tick(3);
+    expect([versionsOf(cluster), ends[0]?.kind]).toEqual([[14, 14, 14], "applied"]);
+  });
+
+  // It applies nothing, so its own version stays where its checkpoint was.
+  test("a diverged node can still request a snapshot", () => {
+    const cluster = upgradedFrom13();
+    const ends = cluster.propose(cluster.n2, { kind: "stateReport", member: "n2", hashed: null });
+    cluster.tick(5);
+    expect(ends).toMatchObject([{ kind: "applied" }]);
+  });
+
+  test("a member that has published nothing allows the minimum, and no later version", () => {
+    const cluster = DriverCluster.unregistered();
+    for (const machine of [cluster.n1, cluster.n2]) cluster.register(machine, 15);
+    expect(versionsOf(cluster)).toEqual([14, 14, 14]);
+    cluster.register(cluster.n3, 15);
+    expect(versionsOf(cluster)).toEqual([15, 15, 15]);
+  });
 });
 
-test("a break with a fence waits until every node would enforce it", () => {
-  const cluster = DriverCluster.unregistered();
-  for (const machine of cluster.machines)
-    cluster.register(machine, machine === cluster.n3 ? 10 : 11);
-  expect(cluster.propose(cluster.n1, { ...breakLock, fence: toFence(1) })).toEqual([
-    { kind: "upgradeInProgress", needs: 11, clusterVersion: 10 },
-  ]);
-});
+// Its checkpoint is at version 1, and shows no published version. The log has the rest.
+describe("a new leader that has not applied the entries of earlier terms", () => {
+  const voters = ["n1", "n2", "n3"];
+  const membership = { voters, votersOutgoing: [], learners: [], learnersNext: [] };
 
-test("a guard on an addition or a transaction waits until every node would enforce it", () => {
-  const cluster = DriverCluster.unregistered();
-  for (const machine of cluster.machines) cluster.register(machine, machine === cluster.n3 ? 7 : 8);
-  const guard = { name: "jobs", fence: toFence(1) };
-  for (const body of [make.add("k", 1), make.transaction([], { k: "v" })])
-    expect(cluster.propose(cluster.n1, { ...body, guard }), body.kind).toEqual([
-      { kind: "upgradeInProgress", needs: 8, clusterVersion: 7 },
-    ]);
-});
+  function wantedAfter(entries: (machine: MachineFixture) => void) {
+    const machine = MachineFixture.at(1);
+    machine.initialize({ storeId: "s", membership: { ...membership, addresses: {}, removed: [] } });
+    const status = { role: "leader", currentTerm: 2, membership };
+    const node = { raft: { status }, tables: machine.tables };
+    const check = new VersionCheck(toNodeId("n1"), softwareVersion);
+    const before = check.wanted(node);
+    entries(machine);
+    machine.setMeta({ appliedTerm: 2 });
+    return [before, check.wanted(node)];
+  }
 
-test.each<CommandBody>([
-  {
-    kind: "reviewPropose",
-    changes: [make.put("k", "v")],
-    comment: null,
-    rollout: null,
-    amends: null,
-  },
-  {
-    kind: "reviewDecide",
-    state: "rejected",
-    revision: toRevision(1),
-    size: 1,
-    reason: null,
-    changes: [{ key: "k", value: null }],
-  },
-])("$kind stays out of the log until every node supports change requests", (body) => {
-  const cluster = DriverCluster.unregistered();
-  const { n1, n3 } = cluster;
-  for (const machine of cluster.machines) cluster.register(machine, machine === n3 ? 6 : 7);
-  expect(cluster.propose(n1, body)).toEqual([
-    { kind: "upgradeInProgress", needs: 7, clusterVersion: 6 },
-  ]);
+  const hello = (id: string, version: number) =>
+    ({ kind: "memberHello", id, instanceId: id, version, stateBytesMax: 1e9 }) as CommandBody;
 
-  cluster.register(n3, 7);
-  const ends = cluster.propose(n1, body);
-  cluster.tick(3);
-  expect(ends).toMatchObject([{ kind: "applied" }]);
+  test("does not lower the version", () => {
+    const raised = (machine) => machine.apply({ kind: "clusterVersion", version: 15 });
+    expect(wantedAfter(raised)).toEqual([undefined, undefined]);
+  });
+
+  test("does not raise it past an older member", () => {
+    expect(wantedAfter((machine) => machine.do(hello("n3", 13)))).toEqual([undefined, 13]);
+  });
 });
 
 test("an id belongs to the first instance that said hello under it", () => {
@@ -186,28 +189,4 @@ test("a command that apply could not read is not proposed: it would stop every n
   expect(cluster.n1.driver.pending.proposals).toBe(before);
   cluster.tick(3);
   expect(cluster.n1.fatal).toEqual([]);
-});
-
-test("a command carries its origin only once all nodes can read it", () => {
-  const gate = new VersionCheck(toNodeId("n1"), softwareVersion);
-  const origin = { address: "10.0.0.7", requestId: "q-1" };
-  const fixture = MachineFixture.at(1);
-  const origins = [1, 5].map((version) => {
-    fixture.apply({ kind: "clusterVersion", version });
-    return [breakLock, make.revoke("l1")].map((body) =>
-      gate.originOf({ origin, body }, fixture.tables),
-    );
-  });
-  expect(origins).toEqual([
-    [{}, {}],
-    [{ origin }, { origin }],
-  ]);
-});
-
-test("the only member proposes no command before its version has risen", () => {
-  const membership = { voters: ["n1"], votersOutgoing: [], learners: [], learnersNext: [] };
-  const status = { membership, memberships: [], commitIndex: 5, lostLog: null, leaderId: "n1" };
-  const node = { raft: { status }, tables: MachineFixture.at(1).tables };
-  const check = new VersionCheck(toNodeId("n1"), newer);
-  expect(check.refusal({ caller: null, body: breakLock }, node)?.kind).toBe("upgradeInProgress");
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type OptionName, options } from "../../../src/settings/options.ts";
-import { loadSettings, type SettingsSources, spellingsOf } from "../../../src/settings/settings.ts";
+import { loadSettings, type SettingsSources } from "../../../src/settings/settings.ts";
 
 const nothing: SettingsSources = {
   flags: {},
@@ -31,20 +31,20 @@ test("without any setting a node is a cluster of one on loopback", () => {
 });
 
 test("a flag beats the environment, which beats the file, which beats the default", () => {
-  const readText = () => "requestTimeoutMs: 300\nacquireHoldMsMax: 300\nshutdownGraceMs: 300\n";
-  const env = { KEYHOLD_REQUEST_TIMEOUT_MS: "200", KEYHOLD_ACQUIRE_HOLD_MS_MAX: "200" };
+  const readText = () => "requestTimeoutMs: 300\nlongPollMsMax: 300\nshutdownGraceMs: 300\n";
+  const env = { KEYHOLD_REQUEST_TIMEOUT_MS: "200", KEYHOLD_LONG_POLL_MS_MAX: "200" };
   const result = load({ flags: { requestTimeoutMs: "100" }, env, configFile: "k.yaml", readText });
   if (!result.ok) throw new Error(result.error.message);
-  const { requestTimeoutMs, acquireHoldMsMax, shutdownGraceMs, bodyBytesMax, optionSources } =
+  const { requestTimeoutMs, longPollMsMax, shutdownGraceMs, valueBytesMax, optionSources } =
     result.value;
-  expect([requestTimeoutMs, acquireHoldMsMax, shutdownGraceMs, bodyBytesMax]).toEqual([
+  expect([requestTimeoutMs, longPollMsMax, shutdownGraceMs, valueBytesMax]).toEqual([
     100, 200, 300, 1_048_576,
   ]);
   const names: OptionName[] = [
     "requestTimeoutMs",
-    "acquireHoldMsMax",
+    "longPollMsMax",
     "shutdownGraceMs",
-    "bodyBytesMax",
+    "valueBytesMax",
   ];
   expect(names.map((name) => optionSources[name])).toEqual([
     "flag",
@@ -428,9 +428,7 @@ test("a misspelled setting in the file is rejected by name", () => {
 
 test("every default is within its limits, and no two options share a variable", () => {
   expect(load({}).ok).toBe(true);
-  const variables = Object.entries(options).flatMap(([name, spec]) =>
-    spellingsOf(name, spec).map(({ env }) => env),
-  );
+  const variables = Object.values(options).map(({ env }) => env);
   expect(new Set(variables).size).toBe(variables.length);
 });
 
@@ -453,73 +451,9 @@ function accepted(sources: Partial<SettingsSources>) {
   return result.value;
 }
 
-test.each([
-  ["etcdFace", "KEYHOLD_ETCD_FACE", "etcdApi", "KEYHOLD_ETCD_API", true],
-  [
-    "acquireHoldMsMax",
-    "KEYHOLD_ACQUIRE_HOLD_MS_MAX",
-    "longPollMsMax",
-    "KEYHOLD_LONG_POLL_MS_MAX",
-    1234,
-  ],
-  ["bodyBytesMax", "KEYHOLD_BODY_BYTES_MAX", "valueBytesMax", "KEYHOLD_VALUE_BYTES_MAX", 2048],
-  ["apiHosts", "KEYHOLD_API_HOSTS", "allowedHosts", "KEYHOLD_ALLOWED_HOSTS", "keyhold.example"],
-] as const)(
-  "%s (%s) can also be set as %s (%s), from every source",
-  (name, env, newName, newEnv, value) => {
-    const sources = [
-      ...[env, newEnv].map((key) => ({ env: { [key]: String(value) } })),
-      ...[name, newName].map((key) => ({ flags: { [key]: value } })),
-      ...[name, newName].map((key) => ({
-        configFile: "k.yaml",
-        readText: () => `${key}: ${value}`,
-      })),
-    ];
-    expect(sources.map((source) => accepted(source)[name])).toEqual(Array(6).fill(value));
-  },
-);
-
-test("two names of one setting must agree within a source, and precedence applies across sources", () => {
-  const env = { KEYHOLD_BODY_BYTES_MAX: "2048", KEYHOLD_VALUE_BYTES_MAX: "4096" };
-  expect(load({ env })).toMatchObject({
-    error: { exitCode: 2, message: expect.stringContaining("valueBytesMax") },
-  });
-  expect(accepted({ env: { ...env, KEYHOLD_VALUE_BYTES_MAX: "2048" } }).bodyBytesMax).toBe(2048);
-  expect(
-    accepted({ flags: { bodyBytesMax: "1024" }, env: { KEYHOLD_VALUE_BYTES_MAX: "4096" } })
-      .bodyBytesMax,
-  ).toBe(1024);
-});
-
-test.each([
-  ["KEYHOLD_BODY_BYTES_MAX", 8_388_608, 8_388_609, { bodyBytesMax: 1_048_576 }],
-  ["KEYHOLD_MAP_BYTES_MAX", 67_108_864, 67_108_863, { mapBytesMax: 536_870_912 }],
-  ["KEYHOLD_TICK_MS", 1000, 1001, { tickMs: 125, heartbeatTicks: 24, electionTicks: 400 }],
-])(
-  "%s=%i from the first release is clamped with a warning, and %i is rejected",
-  (name, value, beyond, used) => {
-    const config = accepted({ env: { [name]: String(value) } });
-    expect(config).toMatchObject(used);
-    expect(config.warnings[0]).toContain(String(value));
-    expect(load({ env: { [name]: String(beyond) } }).error?.message).toContain(
-      `(from ${name}) is not an integer from`,
-    );
-  },
-);
-
 test("the heartbeat is 5 ticks, or 3 if only the other timings are set", () => {
   const flags = [{}, { electionTicks: 9 }, { tickMs: 50 }, { tickMs: 50, heartbeatTicks: 5 }];
   expect(flags.map((each) => accepted({ flags: each }).heartbeatTicks)).toEqual([5, 3, 3, 5]);
-});
-
-test("tick lengths of the first release keep their election timeout, even at the tightest tick counts", () => {
-  for (let tickMs = 5; tickMs <= 1000; tickMs += 11) {
-    const config = accepted({
-      flags: { tickMs, heartbeatTicks: 1, electionTicks: 3, readLeases: true },
-    });
-    expect(config.tickMs * config.electionTicks).toBeGreaterThanOrEqual(3 * tickMs);
-    expect(config.tickMs * config.electionTicks).toBeLessThan(3 * tickMs + 125);
-  }
 });
 
 test("a peer port beyond loopback with only a secret starts with a warning", () => {

@@ -357,7 +357,6 @@ describe("the PEERS file", () => {
         },
       },
       { n1: { instanceId: "one", start: 3, runId: "r" } },
-      { n1: { instanceId: "one", start: 3, runId: "r", ancestors: [], forgotten: 0 } },
       ["n1"],
     ]) {
       const folder = memoryDirectory();
@@ -377,7 +376,6 @@ describe("the PEERS file", () => {
       runId: "r",
       ancestors: ["o", "p", "q"],
       forgotten: 0,
-      vouched: true,
     };
     const bodies = [...withEachPartWrong(good)]
       .flatMap((bad) => atEachPosition(bad, good))

@@ -1,13 +1,13 @@
 import { deepStrictEqual } from "node:assert";
 import { expect, test } from "vitest";
 import { decodeChecked, RecordEncoder } from "../../../src/storage/records.ts";
-import { decodeRow, encodeRow, requestOrderWrite } from "../../../src/storage/rows.ts";
+import { decodeRow, encodeRow } from "../../../src/storage/rows.ts";
 
 test.each(["summary", "shares"])(
   "a %s row does not depend on msgpackr, which may drop a key's leading U+FEFF",
   (table) => {
     const summary = { marks: [[`\ufeff${"a".repeat(80)}`, false, 1, 1]] };
-    const encoded = Buffer.from(encodeRow(table, summary, 11));
+    const encoded = Buffer.from(encodeRow(table, summary));
     expect(JSON.parse(encoded.toString())).toEqual([summary]);
     expect(decodeRow(table, encoded)).toEqual(summary);
   },
@@ -26,17 +26,9 @@ test.each([
 test("packed rows of any length come back, and keep nothing of the memory that they were read from", () => {
   for (let length = 0; length < 2000; length++) {
     const record = new Uint8Array(length).fill(7);
-    const body = encodeRow("versions", record, 9);
+    const body = encodeRow("versions", record);
     const decoded = decodeRow("versions", body);
     body.fill(0);
     deepStrictEqual(decoded, record);
   }
-});
-
-test("removing requests in format 9 also removes their order", () => {
-  expect(requestOrderWrite("k", undefined, 9)).toEqual({
-    table: "requestOrder",
-    key: "k",
-    record: undefined,
-  });
 });

@@ -67,6 +67,10 @@ int open64(const char *path, int flags, ...) {
   return REAL(open64)(path, flags, mode);
 }
 
+// A libuv that was built as a shared library calls these names instead.
+int open(const char *path, int flags, ...) __attribute__((alias("open64")));
+ssize_t pwrite(int fd, const void *bytes, size_t count, off_t offset) __attribute__((alias("pwrite64")));
+
 ssize_t write(int fd, const void *bytes, size_t count) {
   hold_descriptor(fd);
   return REAL(write)(fd, bytes, count);

@@ -1,11 +1,10 @@
 import { afterEach, expect, test } from "vitest";
 import { type NodeId, toNodeId } from "../../../src/raft/types.ts";
 import { frameHeaderBytes } from "../../../src/transport/frame.ts";
-import {
-  approvalHeaders,
-  type Incarnation,
-  type IncarnationRecords,
-  type PeerIncarnation,
+import type {
+  Incarnation,
+  IncarnationRecords,
+  PeerIncarnation,
 } from "../../../src/transport/incarnation.ts";
 import { decodeReport, encodeReport } from "../../../src/transport/incarnation-report.ts";
 import type { HttpTransportOptions } from "../../../src/transport/transport.ts";
@@ -157,14 +156,6 @@ test("an empty report is sent, and repeated for a peer that did not know the sen
   await connect(teller, "n1", node.address.peerUrl);
   await until(() => frames.length === 3);
   expect(frames).toEqual([0, 0, 0]);
-});
-
-test("the headers and the report approve the start of a node of release 0.1", () => {
-  expect(approvalHeaders(n1)).toEqual({
-    "keyhold-remembers": "yes",
-    "keyhold-quorum": "1 at 999999999999999 of n1",
-  });
-  expect([...encodeReport(new Map()).subarray(frameHeaderBytes)]).toEqual([255, 1, 0]);
 });
 
 test("a report survives encoding, and an invalid incarnation is rejected", () => {

@@ -6,10 +6,8 @@ import { pingFrame } from "../../../src/transport/frame.ts";
 import { IncomingStream } from "../../../src/transport/incoming-stream.ts";
 import { keepaliveHeaders } from "../../../src/transport/keepalive.ts";
 
-test.each([
-  { sender: "states its timeout", headers: keepaliveHeaders(1_000), bytes: 4 },
-  { sender: "is of release 0.1", headers: {}, bytes: 8 },
-])("a sender that $sender gets $bytes keepalives in a timeout", ({ headers, bytes }) => {
+test("a receiver sends four keepalives in a timeout", () => {
+  const headers = keepaliveHeaders(1_000);
   const request = Object.assign(new EventEmitter(), { headers });
   const response = { on: vi.fn(), writeHead: vi.fn(), flushHeaders: vi.fn(), write: vi.fn() };
   const stream = IncomingStream.open({
@@ -29,5 +27,5 @@ test.each([
     request.emit("data", pingFrame);
     stream.tick();
   }
-  expect(response.write).toHaveBeenCalledTimes(bytes);
+  expect(response.write).toHaveBeenCalledTimes(4);
 });

@@ -47,24 +47,10 @@ test("a joining node receives the initial members, the instance ids and the remo
   });
 });
 
-test("a release that ignores the requirements is rejected, and a current one receives them", async () => {
+test("a joiner receives the requirements", async () => {
   const { address } = await open("n1", {
     onClusterInfo: () => ({ ...genesis, requires: ["encryption"] }),
-    earlierReleaseBlocker: () => "upgrade it",
   });
-  const asEarlierRelease = async (more: Record<string, string>) => {
-    const headers = { "keyhold-from": "n4", "keyhold-protocol": "3", ...more };
-    const { status, body } = await rawRequest(address.peerUrl, {
-      method: "GET",
-      path: clusterInfoPath,
-      headers,
-    });
-    return [status, JSON.parse(body).detail];
-  };
-  const join = { "keyhold-discovery": "http://n4:7001", "keyhold-peer-url": "http://n4:7101" };
-  expect(await asEarlierRelease({})).toEqual([403, "upgrade it"]);
-  expect(await asEarlierRelease(join)).toEqual([403, "upgrade it"]);
-  expect(await asEarlierRelease({ "keyhold-discovery": "stop" })).toEqual([200, undefined]);
   expect(await requestClusterInfo(address.peerUrl, caller)).toMatchObject({
     value: { requires: ["encryption"] },
   });

@@ -501,23 +501,4 @@ describe("on a slow link", () => {
     expect(noted[0]).toEqual(chunkName);
     expect(noted.length).toBeLessThan(10);
   });
-
-  test("a sender that has not asked for progress gets no interim response", async () => {
-    const noted: ChunkHeader[] = [];
-    const b = await open("n2", {
-      onSnapshotChunk: async () => next(4),
-      onSnapshotProgress: (header) => noted.push(header),
-    });
-    const released = chunkHeaders(chunkName, new Uint8Array(10_000));
-    const call = await post(b.address.peerUrl, { ...rawHeaders("n1", "n2"), ...released });
-    const interim: unknown[] = [];
-    call.on("information", (response) => interim.push(response));
-    let sent = 0;
-    await until(() => {
-      call.write(new Uint8Array(1));
-      return ++sent > 0 && noted.length > 0;
-    });
-    call.end(new Uint8Array(10_000 - sent));
-    expect([(await call.answer)?.status, interim]).toEqual([200, []]);
-  });
 });

@@ -90,11 +90,7 @@ function rollBackInFullStore(log: Recorder): void {
     const writes = keys.slice(10 * part, 10 * part + 10).map((key) => [key, "a".repeat(2_000)]);
     const rollback = { prefix: "app/", toRevision, fromRevision, isLast: part === 3 };
     const transaction = make.transaction([], Object.fromEntries(writes));
-    log.run(
-      log.allows({ body: { ...transaction, rollback } })
-        ? { ...transaction, rollback }
-        : transaction,
-    );
+    log.run({ ...transaction, rollback });
     for (const i of range(20)) log.run(make.put(`other/${part}/${i % 10}`, "x".repeat(5_000)));
   }
 }
@@ -133,7 +129,7 @@ function succeedLate(log: Recorder): void {
   const first = log.run(make.startJob("job", 2, terms));
   log.wait(1_500);
   log.run(make.startJob("job", 2, terms));
-  if (first !== undefined) log.run(make.finishJob("job", first.fence, "succeeded"));
+  log.run(make.finishJob("job", first.fence, "succeeded"));
   log.wait(1_500);
   log.run(make.startJob("job", 2, terms));
 }

@@ -35,7 +35,6 @@ function runHistory(log: Recorder, plans: readonly histories.Plan[]): void {
     const id = plan.requestId && `r${index}`;
     const request = { body, caller: histories.callerOf(plan.who, model), id };
     if (body?.kind === "rolloutStart" && isReserved(body.key)) continue;
-    if (body !== undefined && !log.allows(request)) continue;
     histories.stepModel(model, { ...plan, requestId: id }, index + 1);
     if (plan.elapsedMs > 0 || together.length >= 3) {
       log.runTogether(together);

@@ -1,11 +1,12 @@
 import { createHash } from "node:crypto";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
 import { type Entry, type Membership, toNodeId } from "../../../src/raft/types.ts";
+import { firstSlice, hashSlice } from "../../../src/service/cluster/state-hash.ts";
 
 /** A log from index 1, with what a release made of it. */
 export type RecordedLog = {
   readonly name: string;
-  /** The version under which the workload ran. The log then raises it to the release's own. */
+  /** The version under which the workload ran. The log may then raise it. */
   readonly clusterVersion: number;
   readonly parts: readonly LogPart[];
 };
@@ -32,7 +33,7 @@ export function outcomeText({ outcome, outcomes }): string {
 }
 
 /** Covers the hashes of a whole pass of the comparison that replicas make. */
-export function hashOf(tables: TableReader, { hashSlice, firstSlice }): string {
+export function hashOf(tables: TableReader): string {
   const digest = createHash("sha256");
   for (let start = firstSlice; start !== null; ) {
     const { hash, next } = hashSlice(tables, start);

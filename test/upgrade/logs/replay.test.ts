@@ -6,7 +6,6 @@ import { applyEntries } from "../../../src/machine/apply.ts";
 import { writeInitialState } from "../../../src/machine/state/meta.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
-import { firstSlice, hashSlice } from "../../../src/service/cluster/state-hash.ts";
 import { softwareVersion, VersionCheck } from "../../../src/service/version-check.ts";
 import { Commands } from "../../../src/service/writes/commands.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
@@ -39,7 +38,7 @@ test.each(versions)(
         );
         const found = applied.map((one) => JSON.parse(outcomeText(one)));
         expect(found, where).toEqual(outcomes.map((text) => JSON.parse(text)));
-        expect(hashOf(tables, { hashSlice, firstSlice }), where).toBe(hash);
+        expect(hashOf(tables), where).toBe(hash);
         if (number % 3 !== 2) continue;
         writeAll(disk, tables.freeze());
         tables.settle();

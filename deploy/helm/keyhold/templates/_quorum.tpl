@@ -1,6 +1,6 @@
 {{/*
-Refuses an upgrade that would take down more voters than the cluster can spare. The preStop hook would only delay such an upgrade,
-and pods of chart 0.2.0 lack it. Without a ready pod there is no quorum to protect, so every repair passes. That is also how
+Refuses an upgrade that would take down more voters than the cluster can spare. The preStop hook would only delay such an upgrade.
+Without a ready pod there is no quorum to protect, so every repair passes. That is also how
 `helm template` passes, under which lookup finds nothing.
 */}}
 {{- define "keyhold.checkQuorum" -}}

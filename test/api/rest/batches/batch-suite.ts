@@ -402,9 +402,9 @@ export function describeBatches(api: () => TestApi): void {
         operations.map((operation) => operation["key"]),
       );
       const { text } = await api().api.metrics.render();
-      expect(Number(/^keyhold_batch_operations (\d+)$/m.exec(text)?.[1])).toBeGreaterThanOrEqual(
-        512,
-      );
+      expect(
+        Number(/^keyhold_batch_operations_total (\d+)$/m.exec(text)?.[1]),
+      ).toBeGreaterThanOrEqual(512);
     });
 
     test("that is malformed is rejected as a whole", async () => {

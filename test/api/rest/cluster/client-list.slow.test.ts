@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { encodeCursor } from "../../../../api/contract/cursor.ts";
-import { createClient, type Grant } from "../../../../openapi/client/index.ts";
+import type { Grant } from "../../../../openapi/client/index.ts";
 import { callsOf } from "../../../kit/api/calls.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { type StartOptions, send, type TestApi } from "../../../kit/api/harness.ts";
@@ -420,7 +420,6 @@ describe("other members", () => {
     await withMembers(api, {
       n2: replying(200, pageOf(api)),
       silent: () => {},
-      old: replying(404, { code: "not_found" }),
       busy: replying(503, { code: "overloaded" }),
       proxy: replying(404, "<html>"),
       junk: replying(200, { items: 7 }),
@@ -431,7 +430,6 @@ describe("other members", () => {
     expect(items).toEqual([rowOf("x")]);
     expect(Object.fromEntries(missing.map(({ node, reason }) => [node, reason]))).toEqual({
       silent: "unreachable",
-      old: "too_old",
       busy: "refused",
       proxy: "unreachable",
       junk: "unreachable",
@@ -508,30 +506,5 @@ describe("other members", () => {
     const second = await page(`local=true&cursor=${first["cursor"]}`);
     expect(Buffer.byteLength(JSON.stringify(first))).toBeLessThan(256 * 1024);
     expect([first["items"].length + second["items"].length, second["cursor"]]).toEqual([25, null]);
-  });
-
-  test("the SDK tries its other endpoints if one is too old, and says so if all are", async () => {
-    const { api, admin } = await start();
-    const problem = {
-      type: "urn:keyhold:problem:not_found",
-      title: "Not found",
-      status: 404,
-      code: "not_found",
-      detail: "No such path.",
-    };
-    const old: Respond = (response) =>
-      response
-        .writeHead(404, { "content-type": "application/problem+json" })
-        .end(JSON.stringify(problem));
-    await withMembers(api, { old });
-    const oldUrl = api.service.status().members[1].address.apiUrl;
-    const list = (endpoints: string[]) => {
-      const client = createClient({ endpoints, preferredEndpoint: oldUrl, token: admin });
-      return client.cluster.clients().finally(client.close);
-    };
-    expect(await list([oldUrl, api.url])).toMatchObject({
-      value: { missing: [{ node: "old", reason: "too_old" }] },
-    });
-    expect(await list([oldUrl])).toMatchObject({ error: { code: "not_found" } });
   });
 });

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { commandSinceVersion } from "../../../../src/machine/commands/table.ts";
 import { send, type TestApi } from "../../../kit/api/harness.ts";
 import { until } from "../../../kit/until.ts";
 
@@ -13,7 +12,6 @@ export function describeAdditions(api: () => TestApi): void {
     });
 
   test("concurrent additions each get a distinct sum, and a retry gets the same one", async () => {
-    await until(() => api().service.status().clusterVersion >= commandSinceVersion.configAdd);
     const first = await add("add/many", {}, { "idempotency-key": "add-once" });
     expect(first).toMatchObject({
       status: 201,

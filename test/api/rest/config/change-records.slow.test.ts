@@ -5,7 +5,6 @@ import {
   movedKeys,
   unwrap,
 } from "../../../../openapi/client/index.ts";
-import { changeRequestRecordsSinceVersion } from "../../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
 
@@ -24,11 +23,6 @@ function connect(token: string): KeyholdClient {
 
 beforeAll(async () => {
   guarded = await startGuardedApi();
-  const { service } = guarded.on;
-  await until(
-    "the version",
-    () => service.status().clusterVersion >= changeRequestRecordsSinceVersion,
-  );
   const grant = (prefix: string, ...verbs) => ({ kind: "config", verbs, prefix }) as const;
   const person = async (name: string, ...grants) =>
     connect(await guarded.principal(grants, name)).config;
@@ -88,7 +82,6 @@ test("an approval fails on a moved key until the approver names what it replaces
   const request = await overtaken(key);
   const error = { code: "revision_mismatch", moved: [key], detail: expect.stringContaining(key) };
   expect(await bob.requests.approve(request)).toMatchObject({ error });
-  expect(await bob.staged.approve(key, request)).toMatchObject({ error });
 
   const shown = await recordOf(bob, request);
   const diff = { base: { entry: { value: "old" } }, movedTo: { entry: { value: "hotfix" } } };
@@ -118,7 +111,7 @@ test("only the proposer refreshes, which keeps the content and voids earlier rev
 test("a refresh does not bring back a change that a reviewer has deleted", async () => {
   const changes = ["a", "b"].map((name) => ({ key: `p/lost/${name}`, value: 1 }));
   const request = unwrap(await ann.requests.propose(changes));
-  unwrap(await bob.staged.reject("p/lost/b"));
+  unwrap(await bob.delete("_staged/p/lost/b"));
   expect(codeOf(await ann.requests.refresh(request))).toBe("revision_mismatch");
   expect(await recordOf(ann, request)).toMatchObject({
     ...{ state: "pending", complete: false },
@@ -148,7 +141,7 @@ test("an amendment keeps a rollout on request, and warns if it drops one unasked
 
 test("a request that a colleague stages over says who replaced it", async () => {
   const request = unwrap(await ann.requests.propose([{ key: "p/over/a", value: 1 }]));
-  const { modRevision } = unwrap(await cy.staged.put("p/over/a", 2));
+  const { modRevision } = unwrap(await cy.put("_staged/p/over/a", 2));
   expect(await recordOf(ann, request)).toMatchObject({
     ...{ state: "replaced", decidedBy: "cy", changes: [{ proposed: { entry: { value: 1 } } }] },
     steps: [{ action: "proposed" }, { action: "replaced", revision: modRevision }],
@@ -226,7 +219,7 @@ test("records are listed newest first, by state and by proposer, in pages", asyn
     await [bob.requests.approve, bob.requests.reject, ann.requests.withdraw][index]?.(request);
   }
   // More than one read of the state holds.
-  for (let i = 0; i < 110; i++) unwrap(await cy.staged.put("p/noise", i));
+  for (let i = 0; i < 110; i++) unwrap(await cy.put("_staged/p/noise", i));
   const list = async (options) =>
     unwrap(await bob.requests.records({ prefix: "p/list/", ...options }));
   const found = async (options) => (await list(options)).items.map(({ id }) => ids.indexOf(id));

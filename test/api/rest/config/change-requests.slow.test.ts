@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import { changeRequestsSinceVersion } from "../../../../src/machine/versions.ts";
 import type { Grant } from "../../../../src/service/service.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
@@ -20,10 +19,6 @@ function connect(token: string): KeyholdClient {
 
 beforeAll(async () => {
   guarded = await startGuardedApi();
-  await until(
-    "the version",
-    () => guarded.on.service.status().clusterVersion >= changeRequestsSinceVersion,
-  );
   const person = async (name: string, verbs: Grant["verbs"], prefix: string) =>
     connect(await guarded.principal([{ kind: "config", verbs, prefix }], name)).config;
   admin = connect(guarded.admin).config;
@@ -80,12 +75,9 @@ test("no call approves a part of a request, and a request that lost a change can
   const changes = await protect("part/");
   const request = unwrap(await ann.requests.propose(changes));
   const alone = [changes[0], { key: "_staged/part/host", delete: true } as const];
-  expect([
-    codeOf(await bob.staged.approve("part/host", request)),
-    codeOf(await bob.transact({ writes: alone })),
-  ]).toEqual(["approval_required", "approval_required"]);
+  expect(codeOf(await bob.transact({ writes: alone }))).toBe("approval_required");
 
-  unwrap(await bob.staged.reject("part/port"));
+  unwrap(await bob.delete("_staged/part/port"));
   const [left] = unwrap(await bob.requests.list({ prefix: "part/" })).items;
   expect(left).toMatchObject({ size: 2, complete: false });
   for (const size of [1, 2])
@@ -157,8 +149,8 @@ test("a watch tells each step of a request, with who took it and why", async () 
   unwrap(await bob.requests.reject(second, { reason: "not today" }));
   const third = unwrap(await ann.requests.propose([port]));
   unwrap(await ann.requests.withdraw(third, { reason: "oops" }));
-  unwrap(await ann.staged.put(port.key, 1, { comment: "plain" }));
-  const last = unwrap(await bob.staged.reject(port.key)).revision;
+  unwrap(await ann.put(`_staged/${port.key}`, 1, { comment: "plain" }));
+  const last = unwrap(await bob.delete(`_staged/${port.key}`)).revision;
 
   const steps: unknown[] = [];
   const targets = [{ kind: "config", prefix: "_staged/told/" }] as const;
@@ -232,7 +224,7 @@ test("changes that plain writes staged are approved together or alone, and name 
     unwrap(await bob.requests.list({ prefix: "plain/" })).items[0] ?? expect.unreachable();
   const both = await listed();
   expect(both).toMatchObject({ id: revision, size: 2, proposer: "ann" });
-  unwrap(await bob.staged.approve("plain/host", { revision }));
+  unwrap(await bob.transact({ writes: [changes[0], { key: writes[0].key, delete: true }] }));
   expect(codeOf(await bob.requests.approve(both))).toBe("revision_mismatch");
   unwrap(await bob.requests.approve(await listed()));
   const approved = { author: "bob", review: { proposer: "ann", decidedBy: "bob" } };
@@ -243,9 +235,8 @@ test("an approval starts a rollout, whose steps run and cannot be skipped by one
   const [host, port] = await protect("roll/");
   const start = async (steps: { percent: number; forMs?: number }[], change = host as object) => {
     const request = unwrap(await ann.requests.propose([change as never], { rollout: { steps } }));
-    expect(codeOf(await bob.staged.approve((change as typeof host).key, request))).toBe(
-      "approval_required",
-    );
+    const writes = [change, { key: `_staged/${change.key}`, delete: true }];
+    expect(codeOf(await bob.transact({ writes }))).toBe("approval_required");
     unwrap(await bob.requests.approve(request));
   };
   await start([{ percent: 10, forMs: 3_600_000 }, { percent: 50 }]);

@@ -12,10 +12,6 @@ const calls = {
     const request = await unwrap(config.requests.propose([{ key, value: 1 }]));
     return (options) => config.requests.approve(request, options);
   },
-  async "an approval of a staged key"(config, key) {
-    const { modRevision: revision } = await unwrap(config.staged.put(key, 1));
-    return (options) => config.staged.approve(key, { revision, ...options });
-  },
   async "a rollback"(config, key) {
     const { modRevision } = await unwrap(config.put(key, 1));
     await unwrap(config.put(key, 2));

@@ -1,11 +1,9 @@
 /** The override, the changes of rules and the filters of activity, through the SDK and the routes. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import { overridesSinceVersion } from "../../../../src/machine/versions.ts";
 import type { Grant } from "../../../../src/service/service.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { send } from "../../../kit/api/harness.ts";
-import { until } from "../../../kit/until.ts";
 import { make } from "../../../src/machine/machine-fixture.ts";
 
 let guarded: GuardedApi;
@@ -24,10 +22,6 @@ const person = async (verbs: Grant["verbs"], prefix: string, name?: string) =>
 
 beforeAll(async () => {
   guarded = await startGuardedApi();
-  await until(
-    "the version",
-    () => guarded.on.service.status().clusterVersion >= overridesSinceVersion,
-  );
   admin = connect(guarded.admin);
   oncall = await person(["read", "write", "delete", "override"], "prod/", "oncall");
   writer = await person(["read", "write", "delete", "manage"], "prod/");

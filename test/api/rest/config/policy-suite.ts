@@ -1,8 +1,6 @@
 import { expect, test } from "vitest";
-import { schemasSinceVersion } from "../../../../src/machine/versions.ts";
 import { sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { send, type TestApi } from "../../../kit/api/harness.ts";
-import { until } from "../../../kit/until.ts";
 
 export function describePolicies(api: () => TestApi): void {
   const put = (key: string, body: object, headers = {}) =>
@@ -14,7 +12,6 @@ export function describePolicies(api: () => TestApi): void {
   };
 
   test("a write is rejected if it lacks what its prefix's policy requires", async () => {
-    await until(() => api().service.status().clusterVersion >= schemasSinceVersion);
     const policy = { preconditionRequired: true, commentRequired: true, keysMax: 1 };
     expect((await put("_policies/flags/", policy)).status).toBe(201);
     const isNew = { "if-none-match": "*" };
@@ -76,7 +73,6 @@ export function describePolicies(api: () => TestApi): void {
       counting: false,
     });
     const { on, admin, principal } = await startGuardedApi();
-    await until(() => on.service.status().clusterVersion >= schemasSinceVersion);
     for (const prefix of ["a/", "b/"]) {
       const { status } = await sendAs(on, admin, {
         method: "PUT",

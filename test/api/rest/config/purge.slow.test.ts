@@ -1,10 +1,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
 import { valueBytesMax } from "../../../../src/machine/limits.ts";
-import { purgeSinceVersion } from "../../../../src/machine/versions.ts";
 import type { Grant } from "../../../../src/service/service.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
-import { until } from "../../../kit/until.ts";
 import { callEtcd, listenEtcd } from "../../etcd/etcd-calls.ts";
 
 let api: GuardedApi;
@@ -16,7 +14,6 @@ const connect = (token: string) =>
 
 beforeAll(async () => {
   api = await startGuardedApi({ etcdApi: true });
-  await until("the version", () => api.on.service.status().clusterVersion >= purgeSinceVersion);
   admin = connect(api.admin);
   config = admin.config;
 });

@@ -1,8 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { schemasSinceVersion } from "../../../../src/machine/versions.ts";
 import { sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { type Answer, send, type TestApi } from "../../../kit/api/harness.ts";
-import { until } from "../../../kit/until.ts";
 
 const schema = { type: "object", required: ["size"], properties: { size: { type: "integer" } } };
 const violation = { key: "pools/a", prefix: "pools/", path: "/size", message: "must be integer" };
@@ -15,7 +13,6 @@ export function describeSchemas(api: () => TestApi): void {
 
   describe("with a schema for a prefix", () => {
     beforeAll(async () => {
-      await until(() => api().service.status().clusterVersion >= schemasSinceVersion);
       await put("pools/a", { size: 1 });
       expect((await put("_schemas/pools/", schema)).status).toBe(201);
     });
@@ -168,7 +165,6 @@ export function describeSchemas(api: () => TestApi): void {
 
   test("setting a schema requires permission to read its whole prefix", async () => {
     const { on, principal } = await startGuardedApi();
-    await until(() => on.service.status().clusterVersion >= schemasSinceVersion);
     const write = { kind: "config", verbs: ["write"], prefix: "" } as const;
     const set = { method: "PUT", path: "/v1/config/_schemas/a/", body: {} } as const;
     const refused = await sendAs(

@@ -147,7 +147,6 @@ const summariesFor = async (response: object) =>
   (await findingsFor(response)).map(({ level, what }) => `${level}: ${what}`);
 
 test.each([
-  ["not_found", []],
   ["permission_denied", ["ok: clients were not checked: that needs read:config"]],
   ["rate_limited", ["ok: clients were not checked: you have reached your rate limit"]],
   ["no_leader", ["ok: cannot check the clients: why"]],

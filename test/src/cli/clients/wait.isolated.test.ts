@@ -53,7 +53,6 @@ describe("from one list to the next", () => {
   test.each([
     ["unreachable", ["unlisted", "unlisted", "current"]],
     ["refused", ["unlisted", "unlisted", "current"]],
-    ["too_old", ["current", "current", "current"]],
   ])("with a member that is %s at first, the results are %j", (reason, results) => {
     const tracker = new ClientTracker();
     expect([
@@ -117,7 +116,7 @@ test("without a prefix, it waits for the clients of all keys", async () => {
 });
 
 test("a rejection on a later page fails the wait, and a member missing from any page is named", async () => {
-  const missing = [{ node: "n3", reason: "too_old" }];
+  const missing = [{ node: "n3", reason: "refused" }];
   const first = page([row("a", "current"), row("b", "unknown")], { cursor: "c", missing });
   const ended = await clients("--wait 1m", first, page([rejecting("web", "shop/k")]));
   expect(ended.status).toBe(10);
@@ -125,7 +124,7 @@ test("a rejection on a later page fails the wait, and a member missing from any 
     /^NAME.*\nweb +rejected .* shop\/k \(keeps its last valid value\)\n$/,
   );
   expect(ended.stderr).toContain("1 client rejects shop/k: web");
-  expect(ended.stderr).toContain("n3 runs a release before 1.3.0");
+  expect(ended.stderr).toContain("n3 responded with an error");
   expect(ended.stderr).toMatch(/1 client is unknown.*: b on n1/);
 });
 
@@ -149,7 +148,6 @@ test.each([
   [3, "no client reports on shop/", page([row("web", "unknown")])],
   [124, "may lack the changes", { ...current, missing: [{ node: "n2", reason: "unreachable" }] }],
   [8, "permission_denied", problem(403, "permission_denied")],
-  [1, "needs a node of release 1.3.0", problem(404, "not_found")],
 ])("it exits with %i and says: %s", async (status, text, response) => {
   expect(await clients("shop/ --wait 0s", response)).toMatchObject({
     status,
@@ -157,10 +155,10 @@ test.each([
   });
 });
 
-test("it outlasts an outage at its start, one in its middle, and a request to an old member", async () => {
+test("it outlasts an outage at its start, and one in its middle", async () => {
   const down = problem(503, "no_leader");
   const outage = [down, down, down, down, down, down, down, down];
-  const responses = [...outage, behind, ...outage, problem(404, "not_found"), current];
+  const responses = [...outage, behind, ...outage, current];
   const { status, stderr } = await clients("--wait 1m --timeout 300ms", ...responses);
   expect({ status, stderr }).toEqual({ status: 0, stderr: expect.not.stringContaining("failed") });
 });

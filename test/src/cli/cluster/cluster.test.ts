@@ -13,6 +13,7 @@ import {
   viewFrom,
   viewOf,
 } from "../../../../src/isomorphic/doctor/view.ts";
+import { ordinaryStatus } from "../../../kit/status.ts";
 
 describe("connection settings", () => {
   let directory = "";
@@ -80,6 +81,7 @@ describe("connection settings", () => {
 describe("cluster health", () => {
   const status = (nodeId: string) =>
     ({
+      ...ordinaryStatus,
       nodeId,
       role: nodeId === "n1" ? "leader" : "follower",
       leaderId: "n1",
@@ -274,17 +276,14 @@ describe("cluster health", () => {
   });
 
   test.each([
-    ["follows no leader", { role: "preCandidate", leaderId: null, appliedIndex: 1_920 }, 0, 80],
+    ["follows no leader", { role: "preCandidate", leaderId: null, appliedIndex: 1_920 }],
     [
       "does not follow the leader n1",
       { role: "leader", term: 1, leaderId: "n2", appliedIndex: 1_920 },
-      0,
-      80,
     ],
-    ["is more than 1000 entries behind the leader", { appliedIndex: 500 }, 500, 1_500],
-  ])("a voter that responds but %s is named, and does not count", (why, change, match, lag) => {
+  ])("a voter that responds but %s is named, and does not count", (why, change) => {
     const members = view([true, true, true]).members.map((one) => {
-      const matchIndex = one.id === "n2" ? match : 2_000;
+      const matchIndex = one.id === "n2" ? 0 : 2_000;
       return { ...one, matchIndex, lagEntries: 2_000 - matchIndex };
     });
     const common = { members, term: 2, commitIndex: 2_000, appliedIndex: 2_000 };
@@ -294,7 +293,7 @@ describe("cluster health", () => {
       ...(id === "n2" ? change : {}),
     }));
     const seen = viewFrom(statuses[1], statuses);
-    expect(seen.members.map(({ lagEntries }) => lagEntries)).toEqual([0, lag, 0]);
+    expect(seen.members.map(({ lagEntries }) => lagEntries)).toEqual([0, 80, 0]);
     expect(findingsOf(seen, ["http://n1"])).toMatchObject([
       {
         level: "warning",
@@ -327,7 +326,11 @@ describe("cluster health", () => {
     const problems = (open: readonly string[]) => {
       const members = healthy.members.map((one) => ({
         ...one,
-        own: { ...status(one.id), requiresAuthentication: !open.includes(one.id) },
+        own: {
+          ...status(one.id),
+          requiresAuthentication: !open.includes(one.id),
+          clusterRequires: open.length < 3 ? ["authentication"] : [],
+        },
       }));
       return findingsOf({ ...healthy, members }, ["http://n1"]).filter(
         ({ level }) => level !== "ok",

@@ -8,7 +8,6 @@ import {
   retryAfterMsOf,
   unusedProxyWarning,
 } from "../../../../src/cli/notify/webhook.ts";
-import { overridesSinceVersion } from "../../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
 import { must } from "../../../openapi/client/test-cluster-clients.ts";
@@ -20,7 +19,6 @@ let ann: KeyholdClient;
 const connect = (token: string) => createClient({ endpoints: [api.on.url], token });
 beforeAll(async () => {
   api = await startGuardedApi();
-  await until("the version", () => api.on.service.status().clusterVersion >= overridesSinceVersion);
   admin = connect(api.admin);
   const verbs = ["read", "write", "delete"] as const;
   ann = connect(await api.principal([{ kind: "config", verbs, prefix: "" }], "ann"));
@@ -131,7 +129,7 @@ test("each step of a change request is one notification", async () => {
   const deletion = await must(requests.propose([{ key: "b/1", delete: true }]));
   await must(admin.config.requests.reject(deletion));
   await must(requests.withdraw(await must(requests.propose(changes("b/4")))));
-  await must(ann.config.staged.put("b/5", "hidden"));
+  await must(ann.config.put("_staged/b/5", "hidden"));
 
   const all = await receiver.received(9);
   expect(summaries(all)).toEqual([
@@ -200,7 +198,7 @@ test("a plain staged write names the request that it replaces, and an amendment 
   await start("w", receiver.url);
   const first = await must(ann.config.requests.propose([{ key: "w/1", value: 1 }]));
   await must(ann.config.requests.amend(first, [{ key: "w/1", value: 2 }]));
-  await must(admin.config.staged.put("w/1", 3));
+  await must(admin.config.put("_staged/w/1", 3));
   const all = await receiver.received(3);
   expect(all.map(({ data }) => data.changes[0]?.replaces)).toEqual([
     undefined,
@@ -408,34 +406,6 @@ test("a rule's key is still a config.changed for a notifier that names it", asyn
     "policy.changed _policies/n/",
     "config.changed _policies/n/",
   ]);
-});
-
-test("a receiver that rejects policy.changed gets it as config.changed", async () => {
-  const statuses = [400, 500, 500, 501, 400, 422];
-  const receiver = await startReceiver(
-    ...statuses.map((status) => (r) => r.writeHead(status).end()),
-  );
-  await start("t", receiver.url);
-  await must(admin.config.policies.set("t/", { sensitive: true }));
-  await must(ann.config.put("t/1", 1));
-  expect(summaries(await receiver.received(8))).toEqual([
-    ...Array(6).fill("policy.changed _policies/t/"),
-    "config.changed _policies/t/",
-    "config.changed t/1",
-  ]);
-});
-
-test("with nodes that cannot watch rules, the other changes are delivered", async () => {
-  const receiver = await startReceiver();
-  // A node rejects an unknown option, as one of 0.3.0 rejects `rules`.
-  const renamed = ({ rules, ...target }) => ({ ...target, ...(rules && { unknown: true }) });
-  const { logged } = await start("u", receiver.url, {}, (client) => ({
-    ...client,
-    watch: (options) => client.watch({ ...options, targets: options.targets?.map(renamed) }),
-  }));
-  await must(ann.config.put("u/1", 1));
-  expect(summaries(await receiver.received(1))).toEqual(["config.changed u/1"]);
-  expect(logged.at(-1)).toContain("policies and schemas are not reported");
 });
 
 test("a value that is purged during an outage is not sent, and is no deletion", async () => {

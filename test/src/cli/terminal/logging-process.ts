@@ -4,8 +4,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { onTestFinished } from "vitest";
-import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 import { projectRoot } from "../../../kit/project-root.ts";
+import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 
 /** Compiled once, because a process that loads a transpiler takes several times as long to start. */
 const [logger] = buildSync({

@@ -26,17 +26,17 @@ test("a slow call prints the reason once, after a delay", () => {
   expect(messages).toEqual([
     "Still waiting for a response: http://a: ECONNREFUSED. Retrying; press Ctrl-C to cancel.",
   ]);
-  ended?.({ code: "unreachable", detail: "", durationMs: 2_000, setbacks: 2 });
+  ended?.({ code: "unreachable", detail: "", durationMs: 2_000, retries: 2 });
 });
 
 test("a slow call without retries, and a finished call, print nothing", () => {
   const hooks = retryNotices();
   const ended = hooks.call?.({ operation: "acquireLock" });
   vi.advanceTimersByTime(10_000);
-  ended?.({ code: null, detail: null, durationMs: 10_000, setbacks: 0 });
+  ended?.({ code: null, detail: null, durationMs: 10_000, retries: 0 });
   const quick = hooks.call?.({ operation: "getConfig" });
   hooks.retry?.({ operation: "getConfig", ...retry });
-  quick?.({ code: null, detail: null, durationMs: 1, setbacks: 1 });
+  quick?.({ code: null, detail: null, durationMs: 1, retries: 1 });
   vi.advanceTimersByTime(10_000);
   expect(messages).toEqual([]);
 });

@@ -89,7 +89,7 @@ test("sizes and durations are formatted with units", () => {
 });
 
 test("a retryable error never exits as a usage error", () => {
-  const temporary = Object.entries(errorTable).filter(([, { repeats }]) => repeats);
+  const temporary = Object.entries(errorTable).filter(([, { retryable }]) => retryable);
   expect(temporary.length).toBeGreaterThan(5);
   for (const [code] of temporary) expect(["usage", "notFound"], code).not.toContain(exitOf(code));
 });

@@ -1,7 +1,6 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { waitInText } from "../../../../src/isomorphic/doctor/earlier-releases.ts";
 import { keyringOf, newKey } from "../../../../src/security/encryption.ts";
 import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 import { TestCluster } from "../../../kit/test-cluster.ts";
@@ -47,9 +46,6 @@ test("status gives each node's reason after a loss of data, with and without a s
     await expect
       .poll(() => metricsOf(node), patiently)
       .toContain(`not_ready{reason="${reason}"} 1`);
-    const { waiting, detail } = await (await fetch(`${node.apiUrl}/v1/cluster`)).json();
-    // The CLI of 0.4.0 must find the same reason in the text.
-    if (node === n1) expect(waitInText(detail)).toEqual(waiting);
     const stderr = expect.stringContaining(`${name} is not ready (${reason})`);
     expect(await run(cluster, "status")).toMatchObject({ status: 5, stderr });
   };

@@ -3,6 +3,7 @@ import { healthOf } from "../../../../api/ui/health.ts";
 import { limitIn, limitText } from "../../../../src/base/reached-limit.ts";
 import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
 import { canServe, viewFrom } from "../../../../src/isomorphic/doctor/view.ts";
+import { ordinaryStatus } from "../../../kit/status.ts";
 
 const members = ["n1", "n2", "n3"].map((id) => ({
   id,
@@ -14,6 +15,7 @@ const members = ["n1", "n2", "n3"].map((id) => ({
 /** Three voters that follow n1, each with its change. */
 function viewWith(...changes) {
   const statuses = members.map(({ id }, i) => ({
+    ...ordinaryStatus,
     nodeId: id,
     role: i === 0 ? "leader" : "follower",
     leaderId: "n1",
@@ -31,8 +33,8 @@ const consoleTone = (view) =>
 test.each([
   ["apply_lag", { notReady: [{ reason: "apply_lag", detail: "" }] }],
   ["of_a_later_release", { notReady: [{ reason: "of_a_later_release", detail: "" }] }],
-  ["replaced", { replacedBy: "later" }],
-  ["diverged", { diverged: true }],
+  ["replaced", { replacedBy: "later", notReady: [{ reason: "replaced", detail: "" }] }],
+  ["diverged", { diverged: true, notReady: [{ reason: "diverged", detail: "" }] }],
 ])("the reason %s is reported for one node, and is an outage on all", (reason, change) => {
   const one = viewWith({}, change);
   expect(one.notReady).toMatchObject([{ node: "n2", reason }]);
@@ -58,7 +60,6 @@ test("a voter that says that it is behind is reported once, and does not count",
 test.each([
   [{ lagging: true, matchIndex: 4999 }, "is too slow to store the leader's entries"],
   [{ lagging: false, matchIndex: 10 }, undefined],
-  [{ matchIndex: 10 }, "is more than 1000 entries behind the leader"],
 ])("the leader's report %o decides whether a voter is behind", (report, behind) => {
   const reported = members.map((one) => ({
     ...one,
@@ -116,8 +117,8 @@ test.each([
   [
     "two followers that lag",
     ["n2", "n3"],
-    { commitIndex: 1_001, appliedIndex: 1_001 },
-    ["n1", 1, false, "warn"],
+    { members: members.map((one) => ({ ...one, lagging: one.id !== "n1" })) },
+    ["n1", 1, false, "bad"],
   ],
   [
     "two nodes, without a known leader",
@@ -127,7 +128,14 @@ test.each([
   ],
 ])("a node at a limit counts unless it is known to lag: %s", (_, full, change, expected) => {
   const limit = { name: "connections", max: 9 };
-  const status = { nodeId: "n1", role: "leader", leaderId: "n1", members, ...change };
+  const status = {
+    ...ordinaryStatus,
+    nodeId: "n1",
+    role: "leader",
+    leaderId: "n1",
+    members,
+    ...change,
+  };
   const view = viewFrom(
     status,
     [status],

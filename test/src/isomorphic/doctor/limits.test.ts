@@ -4,6 +4,7 @@ import { adminTokenFindings } from "../../../../src/isomorphic/doctor/admin-toke
 import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
 import { jobFindings } from "../../../../src/isomorphic/doctor/jobs.ts";
 import { viewFrom } from "../../../../src/isomorphic/doctor/view.ts";
+import { ordinaryStatus } from "../../../kit/status.ts";
 
 const listOf = (count: number, item: object) => async () =>
   ok({ items: Array(count).fill(item), cursor: null });
@@ -19,7 +20,13 @@ function ofIdentities({ principals = 1, tokens = 1, expiresAt = null }) {
 
 function ofMembers(length: number, removed: number) {
   const members = Array.from({ length }, (_, i) => ({ id: `n${i}`, kind: "voter", peerUrl: "" }));
-  const status = { nodeId: "n0", leaderId: "n0", members, removed: Array(removed) };
+  const status = {
+    ...ordinaryStatus,
+    nodeId: "n0",
+    leaderId: "n0",
+    members,
+    removed: Array(removed),
+  };
   return findingsOf(viewFrom(status, [status]), []);
 }
 

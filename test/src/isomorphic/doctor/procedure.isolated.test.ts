@@ -1,4 +1,5 @@
 /** The choice of a procedure, from what the nodes at `http://n1` to `http://n3` respond. */
+
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -15,6 +16,7 @@ import { chooseProcedure, isSilent, notLost } from "../../../../src/isomorphic/d
 import { surveyOf } from "../../../../src/isomorphic/doctor/survey.ts";
 import { viewOf } from "../../../../src/isomorphic/doctor/view.ts";
 import { anchorsOf, root } from "../../../docs/pages.ts";
+import { ordinaryStatus } from "../../../kit/status.ts";
 import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 
 const session = vi.hoisted(() => ({}));
@@ -38,6 +40,7 @@ const restoredRevision = 1_800_000_000_000_000;
 
 /** A node of the store `old`, without a leader. */
 const old = (change = {}) => ({
+  ...ordinaryStatus,
   clusterId: "c-old",
   storeId: "old",
   revision: 50,
@@ -56,7 +59,7 @@ const next = (change = {}) =>
   old({ clusterId: "c-new", storeId: "new", revision: restoredRevision, ...change });
 const leads = { role: "leader", leaderId: "n1" };
 const follows = { leaderId: "n1" };
-const replaced = { replacedBy: "new" };
+const replaced = { replacedBy: "new", notReady: [{ reason: "replaced", detail: "" }] };
 
 const down = { code: "unreachable", detail: "ECONNREFUSED" };
 const untrusted = {
@@ -71,30 +74,18 @@ const needsCertificate = {
 };
 const forbids = { code: "permission_denied", detail: "read:cluster is required" };
 const denies = { code: "unauthenticated", detail: "the token is unknown" };
-const waits = (detail) => ({ code: "no_leader", detail });
-const joining = waits("waiting for the leader to add this node. If a majority ...");
-const abandoned = waits("waiting for the leader to add this node. No member responds. ...");
-const lacksPeers = waits(
-  "waiting for a member of the cluster, or for all peers if there is no ...",
-);
-const recovering = waits("a recovery waits for all peers, since any may have the best log");
-const besideBackups = waits(
-  "/b holds backups of store old, up to revision 40, but the data directories are empty. To ...",
-);
-
-/** The nodes above are of release 0.4.0. A later one sends a code, and its text does not matter. */
-const codes = new Map([
-  [joining, { reason: "not_added" }],
-  [abandoned, { reason: "members_unreachable" }],
-  [lacksPeers, { reason: "peers_unreachable" }],
-  [recovering, { reason: "recovering" }],
-  [
-    besideBackups,
-    { reason: "empty_beside_backups", backup: { location: "/b", storeId: "old", revision: 40 } },
-  ],
-]);
-const withCode = (node) =>
-  codes.has(node) ? { ...waits("reworded"), waiting: codes.get(node) } : node;
+const waits = (reason, more = {}) => ({
+  code: "no_leader",
+  detail: `waiting: ${reason}`,
+  waiting: { reason, ...more },
+});
+const joining = waits("not_added");
+const abandoned = waits("members_unreachable");
+const lacksPeers = waits("peers_unreachable");
+const recovering = waits("recovering");
+const besideBackups = waits("empty_beside_backups", {
+  backup: { location: "/b", storeId: "old", revision: 40 },
+});
 
 const backup = (storeId, revision, change = {}) => ({
   name: `${storeId}-r${revision}`,
@@ -257,14 +248,13 @@ describe.each(cases)("when %s", (_name, nodes, options, expected) => {
     const { endpoints = urls } = options;
     const chosen = chooseProcedure(await situationOf(nodes, options));
     expect({ chosen }).toMatchObject({ chosen: expected });
-    expect(chooseProcedure(await situationOf(nodes.map(withCode), options))).toEqual(chosen);
     const reversed = await situationOf(nodes, { ...options, endpoints: endpoints.toReversed() });
     expect(chooseProcedure(reversed)?.kind).toBe(expected?.kind);
   });
 });
 
-test("an unknown code loses no data, even if its text is that of an empty node", async () => {
-  const node = { ...besideBackups, waiting: { reason: "of_a_later_release" } };
+test("an unknown code loses no data", async () => {
+  const node = waits("of_a_later_release");
   const situation = await situationOf([node, node, node], { backups, lost });
   expect(chooseProcedure(situation)).toEqual({ kind: "let-nodes-finish" });
 });
@@ -370,7 +360,7 @@ describe("the commands", () => {
   test.each([
     [[next(), old(replaced), old(replaced)], []],
     [[old(), down, down], []],
-    [[old(), down, joining], ["waiting for the leader to add this node"]],
+    [[old(), down, joining], ["waiting: not_added"]],
   ])("no finding of doctor gives advice beside a procedure (%#)", async (nodes, causes) => {
     const { findings } = await doctor(nodes, "--lost", "n2,n3,backups");
     expect(findings.at(-1).procedure.name).toBe("quorum-loss");

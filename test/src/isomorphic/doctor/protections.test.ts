@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
 import { viewFrom } from "../../../../src/isomorphic/doctor/view.ts";
+import { ordinaryStatus } from "../../../kit/status.ts";
 
 /** The findings after the quorum's, while n1 and n2 have no protection and n3 is down. */
 function findings(clusterRequires) {
@@ -12,6 +13,7 @@ function findings(clusterRequires) {
     matchIndex: 9,
   }));
   const statuses = ["n1", "n2"].map((nodeId) => ({
+    ...ordinaryStatus,
     nodeId,
     role: nodeId === "n1" ? "leader" : "follower",
     leaderId: "n1",

@@ -1,4 +1,4 @@
-/** The wire behaviour that clients of the first release rely on. */
+/** Forms on the wire that the SDK does not use, but that the spec promises to other clients. */
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";

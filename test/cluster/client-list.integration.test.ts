@@ -1,27 +1,16 @@
-/** The list of clients on real nodes: behind a balancer, in failures, and during an upgrade. */
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+/** The list of clients on real nodes: behind a balancer, and in failures. */
+import { expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { createClient, type KeyholdClient, pagesOf, unwrap } from "../../openapi/client/index.ts";
 import { hasNginx, startNginxWith } from "../kit/nginx.ts";
 import { freePorts } from "../kit/ports.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { eventually, until } from "../kit/until.ts";
-import { builtRelease } from "./releases.ts";
 
-/** The last release without reports. */
-const release = "c6d08827";
 const schema = z.object({ max: z.number() });
 
-beforeAll(() => void builtRelease(release), 900_000);
-
-function connect(
-  endpoints: readonly string[],
-  name?: string,
-  create = createClient,
-): KeyholdClient {
-  const client = create({ endpoints, environment: { warn() {} }, ...(name && { name }) });
+function connect(endpoints: readonly string[], name?: string): KeyholdClient {
+  const client = createClient({ endpoints, environment: { warn() {} }, ...(name && { name }) });
   onTestFinished(() => client.close());
   return client;
 }
@@ -99,38 +88,4 @@ test("a silent member is named, and its client is listed again when it responds"
   silent.resume();
   await until(async () => (await list(operator)).states.includes("a current"));
   expect(live.value).toEqual({ max: 40 });
-});
-
-test("during an upgrade, old nodes are named, old SDKs are unknown, and all get their values", async () => {
-  const { root, main } = builtRelease(release);
-  const released = await import(pathToFileURL(join(root, "openapi/dist/client/index.js")).href);
-  await using cluster = await TestCluster.start({ main });
-  const [upgraded, old] = cluster.nodes;
-  const upgrade = async (node: typeof old) => {
-    await node.stop();
-    node.start();
-    await node.untilReady();
-  };
-  await upgrade(upgraded);
-  const operator = createClient({ endpoints: cluster.urls, preferredEndpoint: old.apiUrl });
-  onTestFinished(() => operator.close());
-  await unwrap(operator.config.put("shop/max", 30));
-  const lives = [
-    connect([upgraded.apiUrl], "new"),
-    connect([old.apiUrl], "on-old"),
-    connect([upgraded.apiUrl], undefined, released.createClient),
-  ].map(({ config }) => config.live("shop/", { schema }));
-  for (const live of lives) await unwrap(live.ready());
-
-  const { modRevision } = await unwrap(operator.config.put("shop/max", 40));
-  for (const live of lives)
-    expect(await unwrap(live.ready({ minRevision: modRevision }))).toEqual({ max: 40 });
-  await eventually(async () =>
-    expect(await list(operator)).toMatchObject({
-      states: ["new current", "null unknown"],
-      missing: ["n2", "n3"].map((node) => ({ node, reason: "too_old" })),
-    }),
-  );
-  await upgrade(old);
-  await until(async () => (await list(operator)).states.includes("on-old current"));
 });

@@ -1,0 +1,68 @@
+import { expect, test } from "vitest";
+import { readinessOf } from "../../src/service/cluster/readiness.ts";
+import { readRecording } from "../upgrade/recordings.ts";
+import { scripted } from "./scripted.ts";
+
+const statusOf = (node) => node.process.service.status();
+const notReady = (node) =>
+  readinessOf(statusOf(node), { closing: false, noLeaderAdvice: () => undefined }).filter(
+    ({ ok }) => !ok,
+  );
+const configOf = (node) => [...node.process.service.inside.tables.range("config", {})];
+
+/** Three nodes of 0.3.0, whose leader has been sent the commands of a recorded log. */
+async function clusterAtVersion7() {
+  const run = scripted(3, 1, { versions: [7, 7, 7] });
+  const { cluster, node, runUntil, pass } = run;
+  await runUntil(() => cluster.leader() !== null && statusOf(node(0)).clusterVersion === 7);
+  const { parts } = readRecording("040dd8ab-logs").find(
+    ({ name, clusterVersion }) => name === "a store that fills up" && clusterVersion === 7,
+  );
+  const commands = parts
+    .flatMap(({ entries }) => entries)
+    .flatMap(({ payload }) => payload.command ?? []);
+  const leader = cluster.leader();
+  leader.enter(leader.process, () => {
+    // The first would publish a member of the recorded cluster.
+    for (const command of commands.slice(1, 100))
+      leader.process.service.inside.propose({ command, deadlineMs: Infinity, settle() {} });
+  });
+  await pass();
+  expect(configOf(node(0)).length).toBeGreaterThan(30);
+  return run;
+}
+
+test("nodes that skip 1.3.0 say for whom they wait, and serve the old log once all are upgraded", async () => {
+  const { node, runUntil, pass, acceptsWrite, addVoter } = await clusterAtVersion7();
+  const before = configOf(node(0));
+  for (const index of [0, 1]) {
+    node(index).upgrade({ version: 15, downMs: 10 });
+    await pass();
+    await pass();
+  }
+  expect(notReady(node(0))).toMatchObject([
+    { reason: "old_members", detail: expect.stringContaining(`waits for ${node(2).id}.`) },
+  ]);
+  expect(statusOf(node(0)).clusterVersion).toBe(7);
+
+  node(2).upgrade({ version: 15, downMs: 10 });
+  expect(await runUntil(() => statusOf(node(0)).clusterVersion === 15)).toBe(true);
+  await pass();
+  expect([notReady(node(0)), configOf(node(0))]).toEqual([[], before]);
+  expect(await acceptsWrite(node(0))).toBe(true);
+
+  await addVoter(node(3));
+  expect(configOf(node(3))).toEqual(configOf(node(0)));
+});
+
+test("a lost member of an older release stops writes until it is removed", async () => {
+  const { node, pass, change, acceptsWrite } = await clusterAtVersion7();
+  node(2).crash({ downMs: null });
+  for (const index of [0, 1]) node(index).upgrade({ version: 15, downMs: 10 });
+  for (let round = 0; round < 4; round++) await pass();
+  expect(notReady(node(0))).toMatchObject([{ reason: "old_members" }]);
+
+  await change({ kind: "remove", id: node(2).id });
+  expect([notReady(node(0)), statusOf(node(0)).clusterVersion]).toEqual([[], 15]);
+  expect(await acceptsWrite(node(0))).toBe(true);
+});
