@@ -1,5 +1,8 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { anyone } from "../../src/machine/caller.ts";
 import { readinessOf } from "../../src/service/cluster/readiness.ts";
+import { VersionCheck } from "../../src/service/version-check.ts";
+import { make } from "../src/machine/machine-fixture.ts";
 import { readRecording } from "../upgrade/recordings.ts";
 import { scripted } from "./scripted.ts";
 
@@ -65,4 +68,37 @@ test("a lost member of an older release stops writes until it is removed", async
   await change({ kind: "remove", id: node(2).id });
   expect([notReady(node(0)), statusOf(node(0)).clusterVersion]).toEqual([[], 15]);
   expect(await acceptsWrite(node(0))).toBe(true);
+});
+
+test("a node publishes its protections only when every member can read them", async () => {
+  const protections = { encryptionKeyFile: "key", auth: "required" };
+  const { node, runUntil, pass } = scripted(3, 0, { protections, versions: [7, 7, 15] });
+  const published = () => node(2).process.service.inside.tables.get("nodes", "n2");
+  await pass();
+  await runUntil(() => statusOf(node(2)).clusterVersion === 7);
+  expect([published().version, published().protections]).toEqual([15, undefined]);
+
+  for (const index of [0, 1]) node(index).upgrade({ version: 15, downMs: 10 });
+  await runUntil(() => published().protections !== undefined, 60_000);
+  expect(published().protections).toEqual(["encryption", "authentication"]);
+});
+
+// A leader of 1.3.0 leaves the version at 1 if a founder has never run.
+test("a follower blames the version, and not the quorum, if its leader does not raise it", async () => {
+  const wanted = vi.spyOn(VersionCheck.prototype, "wanted").mockReturnValue(undefined);
+  onTestFinished(() => wanted.mockRestore());
+  const { cluster, runUntil, pass } = scripted(3, 0);
+  await runUntil(() => cluster.leader() !== null);
+  await pass();
+  const follower = cluster.nodes.find((node) => node !== cluster.leader());
+  const results = [];
+  const options = { caller: anyone, requestId: null, timeoutMs: 500 };
+  follower.call(
+    { what: "put", withinMs: options.timeoutMs },
+    (service) => service.execute(make.put("k", "v"), options),
+    (result) => results.push(result.error),
+  );
+  await runUntil(() => results.length > 0);
+  expect(results).toEqual([{ kind: "upgradeInProgress", needs: 14, clusterVersion: 1 }]);
+  expect(notReady(follower)).toMatchObject([{ detail: expect.stringContaining("never run") }]);
 });
