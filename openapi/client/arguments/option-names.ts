@@ -67,7 +67,7 @@ const synonyms: Synonyms = [
   [/^abort(signal|controller)$/, "signal"],
   [/^idempotencykey$/, "requestId"],
   [/^(api|auth|access)(key|token)$/, "token"],
-  [/^(max)?retries$/, "retry"],
+  [/^((max)?retries|setback)$/, "retry"],
   [/^(transaction)?isolation(level)?$/, "isolation"],
   [/^owner$/, "candidate", "member"],
   [/^(startrevision|since)$/, "from", "sinceRevision"],

@@ -187,6 +187,12 @@ test("createClient warns of a misspelled or mistyped option", () => {
   ]);
 });
 
+test("createClient warns of a hook that it will never call", () => {
+  expect(connect({ hooks: { setback() {} } }).warnings).toEqual([
+    'createClient does not support the option "setback" in options.hooks. Use "retry".',
+  ]);
+});
+
 test("a transaction's write with delete: false stores its value", async () => {
   const { config } = connect().client;
   await must(config.transact({ writes: [{ key: "kept", value: 1, delete: false }] }));
