@@ -329,7 +329,7 @@ function unmarked(value: unknown): unknown {
   return value;
 }
 
-export function containsExactNumber(value: unknown): boolean {
+function containsExactNumber(value: unknown): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
   return (
     value instanceof ExactNumber ||

@@ -3,7 +3,6 @@ import { Option } from "commander";
 import type { Guard, KeyholdClient, PutOptions } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { forSending } from "../documents/values.ts";
 import { guard } from "../terminal/flag-values.ts";
 import { type Failure, say } from "../terminal/messages.ts";
 
@@ -45,7 +44,7 @@ export async function guardedPut(
   const { expect, ...fields } = options;
   const done = await config.transact({
     conditions: [...conditionsOf(guards), ...(expect === undefined ? [] : [{ key, expect }])],
-    writes: [{ key, ...fields, ...forSending({ ...fields, value }) }],
+    writes: [{ key, ...fields, value }],
     reads: [key],
   });
   if (!done.ok)

@@ -13,7 +13,7 @@ import { sayKeptLeases } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { conflictTable } from "../documents/conflicts.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
-import { forSending, typedFile } from "../documents/values.ts";
+import { typedFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { sayBlocks } from "../terminal/output.ts";
@@ -101,7 +101,7 @@ async function write(
   const contentType = base?.contentType ?? "application/json";
   const expect = expectationOf(base);
   if (flags.propose) {
-    const change = { key, ...forSending({ value: typed.value.value, contentType }), expect };
+    const change = { key, value: typed.value.value, contentType, expect };
     const exit = await propose({ client, print }, [change], flags);
     if (exit !== "ok") say(`Your edit is saved in ${file}.`);
     return exit;

@@ -25,13 +25,7 @@ import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/
 import { proposeDeletions, proposePrefixDeletion } from "../documents/deletions.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
-import {
-  forSending,
-  type Typed,
-  typedArgument,
-  typedFile,
-  verbatimFile,
-} from "../documents/values.ts";
+import { type Typed, typedArgument, typedFile, verbatimFile } from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, revision } from "../terminal/flag-values.ts";
 import {
@@ -214,7 +208,7 @@ async function put(
   if (flags.propose)
     return propose(
       { client, print },
-      [{ key, ...options, ...forSending({ value, ...defined({ contentType }) }) }],
+      [{ key, ...options, value, ...defined({ contentType }) }],
       flags,
     );
   let written = await guardedPut(client, key, value, options);

@@ -5,7 +5,7 @@ import { at } from "../../base/assert.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, proposeTransaction } from "../documents/propose.ts";
-import { forSending, typedArgument } from "../documents/values.ts";
+import { typedArgument } from "../documents/values.ts";
 import { guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
@@ -102,7 +102,7 @@ function withValue(text: string) {
     throw new InvalidArgumentError(
       "The value looks like JSON but is not valid. To store a string, put it in double quotes.",
     );
-  return { key, ...forSending(typed.value) };
+  return { key, ...typed.value };
 }
 
 function withRevision(text: string): Condition {

@@ -6,7 +6,7 @@ import { withApprovalFlags } from "../cluster/approval.ts";
 import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
-import { forSending, typedFile } from "../documents/values.ts";
+import { typedFile } from "../documents/values.ts";
 import { integer, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
@@ -35,10 +35,7 @@ export function definePatch(command: Command): void {
           if (!isJson(contentType))
             return fail("usage", `${key} cannot be patched: its value is not JSON`);
           const patched = mergePatch(current, patch.value.value);
-          const content = forSending({
-            value: patched === undefined ? current : patched,
-            contentType,
-          });
+          const content = { value: patched === undefined ? current : patched, contentType };
           const change = { key, ...content, expect: expect ?? { revision: modRevision } };
           return propose({ client, print }, [change], flags);
         }

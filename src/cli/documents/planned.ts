@@ -44,7 +44,7 @@ import { type Permits, predict } from "./predict.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
 import { isSameAsInFile } from "./values.ts";
-import { sendable, transactionsOf, writeSteps } from "./write-steps.ts";
+import { transactionsOf, writeSteps } from "./write-steps.ts";
 
 const displayLengthMax = 50;
 const warningsMax = 20;
@@ -338,7 +338,7 @@ export async function writeOrPropose(
   if (flags.dryRun) return predictChangeRequest(client, planned, flags);
   return propose(
     session,
-    steps.map((step) => proposedChangeOf(sendable(step))),
+    steps.map((step) => proposedChangeOf(step)),
     flags,
   );
 }

@@ -6,7 +6,7 @@ import { extname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { isJson } from "../../../openapi/client/config/value.ts";
 import { messageOf } from "../../base/assert.ts";
-import { containsExactNumber, exactJson, jsonAsWritten } from "../../base/exact-json.ts";
+import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Document } from "../../isomorphic/formats/document.ts";
 import type { Typed } from "../../isomorphic/formats/reading.ts";
@@ -109,19 +109,6 @@ function parsed(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-/**
- * In a batch or a transaction, a 0.1 node rewrites a JSON number such as 1.10 as 1.1. It leaves
- * JSON that is sent as bytes alone.
- */
-export function forSending({ value, contentType }: Typed): Typed {
-  if (!containsExactNumber(value))
-    return contentType === undefined ? { value } : { value, contentType };
-  return {
-    value: Buffer.from(jsonAsWritten.stringify(value)),
-    contentType: contentType ?? "application/json",
-  };
 }
 
 /**

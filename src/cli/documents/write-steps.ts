@@ -15,7 +15,6 @@ import {
   supportsColor,
 } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
-import { forSending } from "./values.ts";
 
 const inFlightMax = 4;
 const progressEveryMs = 5_000;
@@ -69,11 +68,6 @@ export function writingOrderOf(groups: Groups): IsWrittenBy {
   );
   return (key, other) =>
     (indexes.get(key) ?? Number.POSITIVE_INFINITY) <= (indexes.get(other) ?? 0);
-}
-
-/** The step with its new value in the form that every node accepts. See `forSending`. */
-export function sendable(step: Step): Step {
-  return { ...step, after: step.after && forSending(step.after) };
 }
 
 /**
@@ -153,7 +147,7 @@ function report(
 }
 
 async function writeGroup(writer: Writer, steps: readonly Step[]): Promise<Stopped | undefined> {
-  const transaction = transactionOf(steps.map(sendable), writer.comment);
+  const transaction = transactionOf(steps, writer.comment);
   const done = await writer.client.config.transact(transaction);
   if (done.ok) {
     if (!done.value.succeeded)
@@ -182,7 +176,7 @@ async function writeAlone(
   step: Step,
 ): Promise<Result<number, Failure>> {
   const expect = expectationOf(step.before);
-  const write = writeOf(sendable(step), comment);
+  const write = writeOf(step, comment);
   if ("delete" in write) {
     const deleted = await client.config.delete(write.key, {
       expect: expect === "absent" ? "exists" : expect,
