@@ -328,7 +328,7 @@ test("a takeover writes nothing for a mistyped store, or if it would stop more t
   expect(readdirSync(directory).join()).not.toContain("-owns-");
 });
 
-test("a takeover records whom it replaces", async () => {
+test("a takeover records whom it replaces, and which later stores it outlives", async () => {
   const directory = await locationOf("old", "restored", "again");
   const before = readdirSync(directory);
   await take(directory, "restored", 7);
@@ -337,7 +337,9 @@ test("a takeover records whom it replaces", async () => {
       .filter((name) => !before.includes(name))
       .sort(),
   ).toEqual(
-    ["owns-7", "owns-7-not-again", "owns-7-not-old"].map((end) => `keyhold-store-restored-${end}`),
+    ["outlives-again", "owns-7", "owns-7-not-again", "owns-7-not-old"].map(
+      (end) => `keyhold-store-restored-${end}`,
+    ),
   );
 });
 
