@@ -162,8 +162,8 @@ test("a node without a quorum ends every kind of watch, and a live config leaves
   const codes: Record<string, string> = {};
   socket.on("watch:error", ({ watchId, code }) => Object.assign(codes, { [watchId]: code }));
   const open = { targets: [{ kind: "config", prefix: "app/" }], from: "now" };
-  await socket.emitWithAck("watch:open", { ...open, watchId: "firstSdk" });
-  await socket.emitWithAck("watch:open", { ...open, watchId: "laterSdk", timeoutMs: 3_000 });
+  await socket.emitWithAck("watch:open", { ...open, watchId: "plain" });
+  await socket.emitWithAck("watch:open", { ...open, watchId: "timed", timeoutMs: 3_000 });
   await until(
     "all watches are open",
     10_000,
@@ -187,7 +187,7 @@ test("a node without a quorum ends every kind of watch, and a live config leaves
     10_000,
     () => Object.keys(codes).length === 2 || undefined,
   );
-  expect(codes).toEqual({ firstSdk: "shutting_down", laterSdk: "recovering" });
+  expect(codes).toEqual({ plain: "recovering", timed: "recovering" });
   await isIn("away");
   expect(config.value).toEqual({ on: true });
 

@@ -41,7 +41,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await site.put("shop/pool", '{"size":20,"id":12345678901234567891}');
     await site.put("other/key", "1");
     await transact(carol, [{ key: odd, value: hostile, comment: hostile }]);
-    const page = await site.open("ann", "live/shop/");
+    const page = await site.open("ann", "activity/shop/");
     const [created, updated, first] = [
       `${odd} ${JSON.stringify(hostile)}`,
       "shop/pool id: 12345678901234567890 → 12345678901234567891",
@@ -273,7 +273,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await finish("Delete");
     expect(await site.get("vault/password")).toBeUndefined();
 
-    await open("live/vault/password");
+    await open("activity/vault/password");
     await button(page, "Roll back to a time").click();
     const local = new Date(fullMs - new Date(fullMs).getTimezoneOffset() * 60_000).toISOString();
     await dialog.getByLabel("Key, or prefix").fill("vault/");

@@ -118,7 +118,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
   });
 
   test("the keyboard alone creates a role, a principal and a token, and revokes the token", async () => {
-    const page = await site.open("admin", "access");
+    const page = await site.open("admin", "admin/roles");
     const { keyboard } = page;
     const tabTo = async (target) => {
       await target.waitFor();
@@ -393,7 +393,7 @@ describe.skipIf(!hasBrowser)("three nodes without authentication", transcript, (
     const failure = async () =>
       unwrap(await client.cluster.backups({ endpoint: leader.apiUrl })).lastFailure;
     await expect.poll(failure, { timeout: 20_000 }).toBeDefined();
-    await page.evaluate('location.hash = "admin/doctor"');
+    await page.evaluate('location.hash = "cluster"');
     await see(page, "All 3 voters are available");
     await see(page, "check the leader's log");
     await checkLooks(page, "cluster");
@@ -409,10 +409,7 @@ describe.skipIf(!hasBrowser)("three nodes without authentication", transcript, (
 
   test("members are added, edited, replaced, promoted and removed, each after a confirmation", async () => {
     const [n4, n5] = [await cluster.newcomer("n4"), await cluster.newcomer("n5")];
-    const { page, problems } = await openPage(
-      browser,
-      `${cluster.nodes[0].apiUrl}/ui#admin/members`,
-    );
+    const { page, problems } = await openPage(browser, `${cluster.nodes[0].apiUrl}/ui#cluster`);
     const members = async () => {
       const status = await client.cluster.status({ endpoint: (await cluster.leader()).apiUrl });
       return unwrap(status).members.map(({ id, kind }) => `${id} ${kind}`);

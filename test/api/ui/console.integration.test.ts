@@ -330,7 +330,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const policies = Object.keys(keys).map((key) => [`_policies/${key}`, { keysMax: 5 }]);
     // The policies of other tests would leave no room for these.
     const page = await previewImport({ ...Object.fromEntries(policies), ...keys }, (opened) =>
-      opened.route("**/v1/policies*", (route) => route.fulfill({ json: { items: [] } })),
+      opened.route("**/v1/policies*", (route) =>
+        route.fulfill({ json: { items: [], sensitivePrefixes: [], protectedPrefixes: [] } }),
+      ),
     );
     await page.getByText("Save 128 changes?").waitFor();
     await site.put("late/163", "0");

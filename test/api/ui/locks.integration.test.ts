@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../kit/api/guarded-api.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
@@ -87,22 +87,6 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await send("billing", "DELETE", `/v1/leases/${next.leaseId}`);
   });
 
-  test("asks again before it breaks a lock without a fence, during an upgrade", async () => {
-    const { fence } = await acquire("orders", "mixed", {});
-    const page = await open("admin", "locks/mixed");
-    const error = { kind: "upgradeInProgress", needs: 11, clusterVersion: 10 };
-    const execute = vi.spyOn(site.api.on.service, "execute");
-    execute.mockResolvedValueOnce({ ok: false, error });
-    onTestFinished(() => execute.mockRestore());
-    await button(page, "Break").click();
-    for (const action of ["Break lock", "Break oldest hold"]) {
-      await button(page, action).waitFor();
-      await page.getByLabel("To confirm").fill("mixed");
-      await button(page, action).click();
-    }
-    await page.getByText(`Broke the hold with fence ${fence}.`).waitFor();
-  });
-
   test("shows every holder of a shared lock, and lets only a caller with the permission request their release", async () => {
     for (const owner of ["orders", "billing"])
       await acquire(owner, "report", { owner: `${owner}-1`, limit: 2 });
@@ -127,7 +111,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await worker.getByText("release requested").nth(1).waitFor();
   });
 
-  test("the URLs of elections and groups show their locks", async () => {
+  test("shows the locks of elections and groups", async () => {
     const leader = await send("billing", "POST", "/v1/elections/team-leader/campaign", {
       ttlMs,
       value: hostile,
@@ -138,9 +122,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     });
     for (const member of [hostile.replace("/", ""), "w2"])
       await send("orders", "POST", "/v1/groups/team/join", { ttlMs, member, value: hostile });
-    const page = await open("admin", "elections?q=team-");
+    const page = await open("admin", "locks?q=team-");
     await expectRows(page, "Locks", [["team-leader", hostile, "billing", time, time, "1 waiting"]]);
-    await page.evaluate('location.hash = "elections/team-leader"');
+    await page.evaluate('location.hash = "locks/team-leader"');
     await expectRows(page, "Waiters", [["host-b", "billing", any, "1", time, any]]);
     await send("billing", "POST", "/v1/elections/team-leader/resign", {
       leaseId: leader.leaseId,
@@ -149,7 +133,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expectRows(page, "Holders", [["host-b", "billing", any, any, time, time]]);
     await expectRows(page, "Recently ended", [[hostile, any, "–", time, any, "Released"]]);
 
-    await page.evaluate('location.hash = "elections/team?as=group"');
+    await page.evaluate('location.hash = "locks?q=team/"');
     await expectRows(page, "Locks", [
       [`team/${hostile.replace("/", "")}`, hostile, "orders", time, time, "none"],
       ["team/w2", hostile, "orders", time, time, "none"],
@@ -237,12 +221,12 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expect.poll(disabled).toEqual([false, false, false]);
   });
 
-  test("navigates by shortcut, by the hashes of earlier releases, and by a menu on a narrow screen", async () => {
-    const page = await open("admin", "live");
+  test("navigates by shortcut, by URL, and by a menu on a narrow screen", async () => {
+    const page = await open("admin", "activity");
     const expectView = (title: string) =>
       expect.poll(() => page.locator("nav [aria-current=page]").first().textContent()).toBe(title);
     await expectView("Activity");
-    await page.evaluate('location.hash = "access"');
+    await page.evaluate('location.hash = "admin/roles"');
     await expectView("Administration");
     await page.keyboard.press("1");
     await expectView("Keys");

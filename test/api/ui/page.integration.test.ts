@@ -10,7 +10,7 @@ import { TestCluster } from "../../kit/test-cluster.ts";
 import type { TestNode } from "../../kit/test-node.ts";
 import { findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
 
-const views = ["cluster", "config/app/pool", "locks", "leases", "live", "access"] as const;
+const views = ["cluster", "config/app/pool", "locks", "leases", "activity", "admin/roles"] as const;
 
 describe.skipIf(!hasBrowser)("the page", () => {
   let cluster: TestCluster;
@@ -115,10 +115,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
 
   test("approves a staged change, and promotes a rollout", async () => {
     await put("_staged/app/decided", "proposed");
-    const { page, problems } = await openPage(
-      browser,
-      `${node.apiUrl}/ui#config/_staged/app/decided`,
-    );
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#config/app/decided`);
     const stored = async () =>
       (await call(node.apiUrl, { path: "/v1/config/app/decided" }))?.body["value"];
     await page.getByRole("button", { name: "Approve" }).click();
@@ -223,7 +220,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
   });
 
   test("shows a change of a kind that a newer node added", async () => {
-    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#live/app/renamed`);
+    const { page, problems } = await openPage(browser, `${node.apiUrl}/ui#activity/app/renamed`);
     await page.routeWebSocket(/socket\.io/, (socket) => {
       socket
         .connectToServer()

@@ -33,11 +33,11 @@ test("every link in the SDK's pages has a target, also under a path prefix", () 
 });
 
 test.each(["modules/_keyhold_client", "types/_keyhold_client.ConfigClient"])(
-  "the SDK's page %s lists the core first, and the deprecated forms last",
+  "the SDK's page %s lists the core first",
   (name) => {
     const html = String(gunzipSync(pages.get(`/sdk/${name}.html`).gzipped));
-    const tiers = html.match(/(Core|Optional|Deprecated)(?=<\/summary>)/g);
-    expect(tiers).toEqual(["Core", "Optional", "Deprecated"]);
+    const tiers = html.match(/(Core|Optional)(?=<\/summary>)/g);
+    expect(tiers).toEqual(["Core", "Optional"]);
   },
 );
 

@@ -130,7 +130,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
     const changes = { 2: "port 2000", 70: "port \u202e0001\u202c", 158: "port 1000\r" };
     await put("prod/routes", routes({}), "application/yaml");
     await put("_staged/prod/routes", routes(changes), "application/yaml");
-    const { page } = await open("bob", "#config/_staged/prod/");
+    const { page } = await open("bob", "#review/prod/");
     await see(page.getByRole("link", { name: "Review" }), "1 waiting");
     await page.locator("ins").first().waitFor();
     expect(await page.locator("ins mark").allTextContents()).toEqual([

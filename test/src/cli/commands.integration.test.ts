@@ -400,7 +400,7 @@ describe("the cluster", () => {
   test("shell completion offers subcommands, flags, choices and keys", async () => {
     const revision = (await outputOf("put", "words/one", "1", "-o", "raw")).trim();
     const words = async (...args: readonly string[]) =>
-      (await outputOf("completion", "words", "--", ...args)).trim().split("\n");
+      (await outputOf("completion", "words", "--shell", "zsh", "--", ...args)).trim().split("\n");
     const found = [
       words("stat"),
       words("put", "k", "--if-r"),

@@ -74,12 +74,10 @@ test.for([
   },
 );
 
-test("completion offers no name that reads as a flag, and none that an earlier release's script would run", async () => {
-  for (const key of ["--context=prod", "old;touch ran", "old-plain"])
-    await client.config.put(key, 1);
+test("completion offers no name that reads as a flag", async () => {
+  for (const key of ["--context=prod", "a;touch ran"]) await client.config.put(key, 1);
   const names = await output("completion", "words", "--shell", "zsh", "--", "get", "");
-  expect([names.includes("old;touch ran\n"), names.includes("--context")]).toEqual([true, false]);
-  expect(await output("completion", "words", "--", "get", "old")).toBe("old-plain\n");
+  expect([names.includes("a;touch ran\n"), names.includes("--context")]).toEqual([true, false]);
 });
 
 test("the xargs example in the help deletes exactly the listed keys", async () => {

@@ -195,7 +195,7 @@ describe("on a cluster", () => {
     ],
     ["job show purge", /^Paused: {7}by admin at .*\n {14}\S.* sale$/m],
     ["audit --action jobRetried", /purge {2}(details: )?2026-01-05T00:00:00Z/],
-    ["job once purge --tick 2026-02-01 -- false", /^Skipped purge: the job .* is paused\.$/m],
+    ["job once purge --tick 2026-02-01 -- false", /purge is skipped, because the job\s+was paused/],
     ["doctor", /^warning {2}the job ledger is failing\n {9}Action: .*\n {9}\S/m],
   ] as const)("%s fits 80 columns", async ([command, shown], context) => {
     const screen = await run(context, `keyhold ${command}`);
