@@ -21,15 +21,7 @@ export const group = "group";
 export type RouteRequest =
   | { readonly kind: "put" | "patch"; readonly key: string; readonly value: object }
   | {
-      readonly kind:
-        | "delete"
-        | "rollback"
-        | "approve"
-        | "diff"
-        | "poll"
-        | "dump"
-        | "swap"
-        | "transact";
+      readonly kind: "delete" | "rollback" | "diff" | "poll" | "dump" | "swap" | "transact";
       readonly key: string;
       readonly revision: number;
     }
@@ -150,14 +142,6 @@ function claimsOf({ request, body, status }: RouteRecord, truth: Truth): Claims 
       return { version: version(request.key, at(request.key, request.revision).value), isNew };
     case "rollbackAll":
       return rollbackClaims(request, body, truth);
-    case "approve": {
-      const staged = (when: number) => at(`_staged/${request.key}`, when);
-      const stage = [staged(revision - 1).modRevision, staged(revision).modRevision];
-      return {
-        version: version(request.key, staged(request.revision).value),
-        stage: [stage, [request.revision, null]],
-      };
-    }
     case "diff": {
       const [from, to] = [at(request.key, request.revision), at(request.key, body["to"])];
       const isEmpty = [

@@ -116,7 +116,6 @@ function* withKeys(random: RandomStream): Scenario {
       "poll",
       "dump",
       "resolve",
-      "approve",
       "rollbackAll",
       "delete",
     ] as const);
@@ -127,10 +126,6 @@ function* withKeys(random: RandomStream): Scenario {
         toRevision,
         fromRevision: Number((yield { kind, toRevision })["fromRevision"]),
       };
-    } else if (kind === "approve") {
-      const staged = yield putOf(`_staged/${key}`, random);
-      if (random.chance(0.3)) yield putOf(`_staged/${key}`, random);
-      yield { kind, key, revision: Number(staged["modRevision"]) };
     } else if (kind === "resolve") {
       yield {
         kind: "put",
@@ -172,8 +167,6 @@ function callOf(request: RouteRequest): RestCall {
         dryRun: fromRevision === undefined,
       });
     }
-    case "approve":
-      return json("POST", `approve/${request.key}`, { revision: request.revision });
     case "diff":
       return bare("GET", `diff/${request.key}?from=${request.revision}`);
     case "poll":

@@ -297,12 +297,6 @@ export function describeMembers(api: () => TestApi): void {
         "member_unreachable",
         [update],
       ],
-      [
-        { kind: "refused", refusal: { kind: "upgradeInProgress", needs: 6, clusterVersion: 5 } },
-        503,
-        "upgrade_in_progress",
-        [update],
-      ],
       [{ kind: "lost" }, 503, "no_leader", changes],
       [{ kind: "shuttingDown" }, 503, "shutting_down", changes],
       [{ kind: "outcomeUnknown" }, 504, "outcome_unknown", changes],

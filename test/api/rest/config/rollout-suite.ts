@@ -4,6 +4,17 @@ import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { send, type TestApi } from "../../../kit/api/harness.ts";
 import { atEachPosition } from "../../../kit/api/positions.ts";
 
+/** The transaction that moves a staged value to its key. */
+function approval(key: string, write: object, stagedRevision: number) {
+  return {
+    conditions: [{ key: `_staged/${key}`, expect: stagedRevision }],
+    writes: [
+      { key, ...write },
+      { key: `_staged/${key}`, delete: true },
+    ],
+  };
+}
+
 export function describeRollouts(api: () => TestApi): void {
   const { get, post, put, remove, written } = callsOf(api);
 
@@ -105,7 +116,7 @@ export function describeRollouts(api: () => TestApi): void {
         post("rollouts/two/k/promote"),
       ],
       // Without authentication there is no second principal.
-      post("approve/two/k", { revision: await written("_staged/two/k", 5) }),
+      post("txn", approval("two/k", { value: 5 }, await written("_staged/two/k", 5))),
     ];
     expect(new Set(await Promise.all(ways.map(outcomeOf)))).toEqual(new Set(["approval_required"]));
     expect(await outcomeOf(post("rollouts/two/k/abort"))).toBe(200);
@@ -138,31 +149,18 @@ export function describeRollouts(api: () => TestApi): void {
         "bob",
       ),
     );
-    await ann.put("_policies/k", { approvalRequired: true, preconditionRequired: true });
-    expect(await outcomeOf(ann.post("approve/k", { revision: 1 }))).toBe("key_not_found");
-    const [outdated, revision] = [
-      await bob.written("_staged/k", 1),
-      await bob.written("_staged/k", 2),
-    ];
-    expect(await outcomeOf(bob.post("approve/k", { revision }))).toBe("approval_required");
-    expect(await outcomeOf(ann.post("approve/k", { revision: outdated }))).toBe(
-      "revision_mismatch",
-    );
+    await ann.put("_policies/k", { approvalRequired: true });
+    const revision = await bob.written("_staged/k", 2);
+    const approve = (calls, write) => outcomeOf(calls.post("txn", approval("k", write, revision)));
+    expect(await approve(bob, { value: 2 })).toBe("approval_required");
     const { leaseId } = (await ann.post("leases", { ttlMs: 60_000 })).body;
     for (const other of [
       { value: 3 },
       { value: 2, leaseId },
       { value: "2", contentType: "text/plain" },
-    ]) {
-      const writes = [
-        { key: "k", ...other },
-        { key: "_staged/k", delete: true },
-      ];
-      expect(
-        await outcomeOf(ann.post("txn", { conditions: [{ key: "k", version: 0 }], writes })),
-      ).toBe("approval_required");
-    }
-    expect((await ann.post("approve/k", { revision })).body["stagedBy"]).toBe("bob");
+    ])
+      expect(await approve(ann, other)).toBe("approval_required");
+    expect(await approve(ann, { value: 2 })).toBe(200);
     expect([
       (await ann.get("config/k")).body["value"],
       (await ann.get("config/_staged/k")).status,
@@ -170,7 +168,7 @@ export function describeRollouts(api: () => TestApi): void {
     const deletion = await ann.written("_staged/k", null, {
       "content-type": "application/vnd.keyhold.deletion+json",
     });
-    await bob.post("approve/k", { revision: deletion });
+    await bob.post("txn", approval("k", { delete: true }, deletion));
     expect((await ann.get("config/k")).status).toBe(404);
   });
 }
