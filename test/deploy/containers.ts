@@ -179,7 +179,8 @@ export class Containers {
         source: join(checkout, name),
         target: `/keyhold/${name}`,
       })),
-      { source: process.execPath, target: "/opt/node" },
+      // Some builds of Node.js load shared libraries from ../lib.
+      { source: dirname(dirname(process.execPath)), target: "/node" },
       { source: join(this.directory, "keyhold"), target: "/opt/keyhold" },
       { source: join(this.directory, "dns"), target: "/run/dns" },
       ...mounts,
@@ -199,7 +200,7 @@ export class Containers {
           `mount --rbind ${isWritable ? "" : "-o ro"} '${source}' '${root}${target}'`,
       )
       .concat('exec "$@"');
-    const variables = Object.entries({ PATH: "/opt:/usr/bin:/bin", ...imageEnv, ...env });
+    const variables = Object.entries({ PATH: "/opt:/node/bin:/usr/bin:/bin", ...imageEnv, ...env });
     return [
       "nsenter",
       ...[

@@ -50,6 +50,8 @@ const removed = {
   "`behindEntries` in the error `not_caught_up`": /^NotCaughtUpProblem.*\.behindEntries is gone$/,
   "The reason `too_old` and the error `not_found` in the list of clients":
     /\.missing\[\]\.reason is never string:"too_old"$|\.clients\(\).*"not_found"> is gone$/,
+  "The error `upgrade_in_progress` of `cluster.update`":
+    /\.cluster\.update\(\).*"upgrade_in_progress"> is gone$/,
   "`KEYHOLD_API_HOSTS`": /^setting apiHosts is gone$/,
   "`KEYHOLD_ETCD_FACE`": /^setting etcdFace is gone$/,
   "`KEYHOLD_ACQUIRE_HOLD_MS_MAX`": /^setting acquireHoldMsMax is gone$/,
