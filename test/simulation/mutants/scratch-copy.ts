@@ -54,6 +54,8 @@ export class ScratchCopy {
       join(root, "node_modules/vitest/vitest.mjs"),
       "run",
       "--config=test/vitest.config.ts",
+      // The other suites need a build.
+      ...["unit", "isolated", "slow"].map((name) => `--project=${name}`),
     ];
     const flags = ["--bail=1", "--maxWorkers=1", "--reporter=json", `--outputFile=${report}`];
     const env = { ...process.env, SIZE: "full" };
