@@ -83,8 +83,9 @@ test-deploy: build ## Test installs, the chart and upgrades (SIZE=full)
 test-long: ## Run the six parts below, for well over an hour
 	@$(MAKE) -j1 --keep-going test-shuffled test-versions test-load test-power test-mutants test-soak
 
+# Tests multiply the seed, and the product must fit in 32 bits.
 test-shuffled: build-programs ## Run the quick tests in a random order, with a new seed
-	@SHUFFLE=1 SEED=$(FROM) $(vitest) $(quick)
+	@SHUFFLE=1 SEED=$$(($(FROM) % 100000)) $(vitest) $(quick)
 
 test-versions: build-programs ## Run the quick and slow tests on each supported Node.js
 	@for major in 26 24 22 20; do \

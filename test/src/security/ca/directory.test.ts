@@ -1,12 +1,15 @@
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { type CertificateFiles, certify } from "../../../../src/security/ca/directory.ts";
 import { checkCredentials } from "../../../../src/security/tls/credentials.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "keyhold-certs-"));
-afterAll(() => rmSync(directory, { recursive: true }));
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "keyhold-certs-"));
+});
+afterEach(() => rmSync(directory, { recursive: true }));
 
 const subjectOf = (id: string) => ({
   name: id,
