@@ -392,7 +392,7 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
     onTestFinished(() => site.remove("_staged/late/pool"));
     const ann = await site.open("ann", "config/late/pool");
     await ann.route("**/v1/policies*", (route) =>
-      route.fulfill({ json: { items: [], revision: 1 } }),
+      route.fulfill({ json: { items: [], sensitivePrefixes: [], protectedPrefixes: [] } }),
     );
     await button(ann, "Edit").click();
     await value(ann).fill("2");
