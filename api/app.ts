@@ -137,7 +137,7 @@ export function createApp(options: AppOptions): App {
     metrics,
     onInternalError,
   };
-  const connected = new ConnectedClients(() => ports.clock.wallTimeMs());
+  const connected = new ConnectedClients(ports.clock);
   metrics.add({ name: "keyhold_clients_rejecting", value: () => connected.rejecting });
   const forCalls = { ...shared, ...flow, connected, closing, onClosing };
   const context = { ...forCalls, calls: createCallServer(forCalls) };

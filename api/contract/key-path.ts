@@ -104,6 +104,7 @@ function nameEnd(
     return pathEnd;
   }
   if (root === "/v1/jobs/" && method !== "POST") return pathEnd;
-  if (method === "GET" || method === "HEAD") return pathEnd;
+  // A GET of a lock succeeds for every name, so a GET of an action would look as if it had acted.
+  if (root === "/v1/rollouts/" && (method === "GET" || method === "HEAD")) return pathEnd;
   return actions.includes(last) ? lastSlash : pathEnd;
 }

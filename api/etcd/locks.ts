@@ -1,5 +1,4 @@
 // etcd's lock service. Its elections wait for a lock with the same `acquire`.
-import { assert } from "../../src/base/assert.ts";
 import { ok, type Result } from "../../src/base/result.ts";
 import { type LeaseId, waitMsMax } from "../../src/service/service.ts";
 import type { Problem } from "../contract/problem.ts";
@@ -99,7 +98,6 @@ async function waitFor(
   const write = { caller, requestId: null, timeoutMs: context.limits.requestTimeoutMs };
   const acquired = await waitForLock({ command, write, signal }, context);
   if (!acquired.ok) return acquired;
-  assert(acquired.value.kind === "granted", "a wait without a limit ended in the queue");
   return ok({ name, leaseId: acquired.value.leaseId, fence: acquired.value.fence });
 }
 

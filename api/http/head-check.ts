@@ -91,7 +91,7 @@ function createHostCheck(
     if (origin === undefined) return null;
     const page = parseOrigin(origin);
     // A man in the middle can forge a page that was served without TLS.
-    if (page === undefined || (isTls && !origin.startsWith("https:")))
+    if (page === undefined || (isTls && !origin.startsWith("https:") && !isProgram(request)))
       return originNotAllowed(origin);
     const isListed =
       names.some((name) => isSame(name, page)) ||
@@ -106,6 +106,15 @@ function createHostCheck(
     request.allowedOrigin = origin;
     return null;
   };
+}
+
+/**
+ * Whether a request is a WebSocket handshake that no browser has sent. A page cannot remove the
+ * `User-Agent` from its handshake. Python's websocket-client sends none, and its version 1.2
+ * writes `http://` in its `Origin` for every URL.
+ */
+function isProgram({ headers }: IncomingMessage): boolean {
+  return headers.upgrade?.toLowerCase() === "websocket" && headers["user-agent"] === undefined;
 }
 
 /** This node's URL in the membership, or undefined while it is not a member. */

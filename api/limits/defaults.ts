@@ -10,7 +10,7 @@ import type { RateLimits } from "./rate-limiter.ts";
 export type ApiLimits = {
   /** After this, a write fails with `outcome_unknown` and a read with `no_leader`. */
   readonly requestTimeoutMs: number;
-  /** The longest poll of an acquire, after which it gets 202 and a ticket. */
+  /** The longest short poll of an acquire, after which it gets 202 and a ticket. */
   readonly longPollMsMax: number;
   readonly valueBytesMax: number;
   /** Bytes of a body that is not a config value. */

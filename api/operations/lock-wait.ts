@@ -28,12 +28,12 @@ export type LockWait = {
   readonly write: WriteOptions;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
-  /** For how long the request may stay open, and what becomes of the waiter then. */
-  readonly limit?: { readonly afterMs: number; readonly waiter: "stays" | "leaves" } | undefined;
 };
 
+type Granted = Extract<LockAcquired, { readonly kind: "granted" }>;
+
 /** `requestId` is the client's, or else the one that this node chose. */
-type Waited = Result<LockAcquired & { readonly requestId: string }, Problem>;
+type Waited = Result<Granted & { readonly requestId: string }, Problem>;
 
 /** The command is repeated this often, so that a revoked permission ends the wait. */
 const reauthorizeMs = 60_000;
@@ -46,7 +46,7 @@ const finalErrors: ReadonlySet<ServiceError["kind"]> = new Set([
   "leaseGone",
 ]);
 
-/** Succeeds only with the lock, or with the queue position at a `limit` whose waiter stays. */
+/** Succeeds only with the lock. */
 export async function waitForLock(wait: LockWait, context: LockWaitContext): Promise<Waited> {
   const slot = context.waiters.tryAcquire(wait.write.caller);
   if (!slot.ok) return err(tooManyOpen(slot.error));
@@ -101,12 +101,10 @@ class Waiter {
    * current. Repeating the command finds the outcome, or shows that the node cannot continue.
    */
   async #poll(): Promise<Waited> {
-    const { signal, limit } = this.#wait;
-    const { ports, closing } = this.#context;
-    const endsAtMs = ports.clock.monotonicMs() + (limit?.afterMs ?? Number.POSITIVE_INFINITY);
-    const leftMs = () => Math.max(0, Math.ceil(endsAtMs - ports.clock.monotonicMs()));
+    const { signal } = this.#wait;
+    const { closing } = this.#context;
     for (let ticket: Ticket | undefined; ; ) {
-      const result = await this.#acquire(Math.min(reauthorizeMs, leftMs()));
+      const result = await this.#acquire(reauthorizeMs);
       if (!result.ok) {
         const { error } = result;
         if (ticket === undefined || finalErrors.has(error.kind)) return fail(error, this.#context);
@@ -120,10 +118,6 @@ class Waiter {
       this.#leaseId = result.value.leaseId;
       if (signal.aborted) return this.#abandon(ticket);
       if (closing()) return this.#leave(ticket, stopProblem(ticket, this.#isResumable));
-      if (limit === undefined || leftMs() > 0) continue;
-      return limit.waiter === "stays"
-        ? ok({ ...result.value, requestId: this.#requestId })
-        : this.#leave(ticket, limitProblem(ticket, limit.afterMs));
     }
   }
 
@@ -135,7 +129,7 @@ class Waiter {
   }
 
   /** A grant that this node learns of late, or that a retry recalls, may have ended since. */
-  #deliver(granted: Extract<LockAcquired, { readonly kind: "granted" }>): Waited {
+  #deliver(granted: Granted): Waited {
     const { command, signal } = this.#wait;
     const { fence, leaseId } = granted;
     if (signal.aborted) this.#withdraw(() => this.#release(granted));
@@ -238,12 +232,4 @@ function stopProblem(ticket: Ticket, isResumable: boolean): Problem {
         extensions: { ticket },
       }
     : { ...serviceProblem({ kind: "shuttingDown" }), detail: `${detail}.` };
-}
-
-function limitProblem(ticket: Ticket, limitMs: number): Problem {
-  return {
-    code: "wait_timeout",
-    detail: `The lock was not granted within ${limitMs} ms, this node's KEYHOLD_LONG_POLL_MS_MAX, so the wait was cancelled. To wait longer, poll with holdMs or send untilDone=true.`,
-    extensions: { ticket },
-  };
 }

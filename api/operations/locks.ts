@@ -22,7 +22,7 @@ import { failForHolder } from "./broken-holds.ts";
 import { fail, json, neverAborted, type RouteResult, readHeaders } from "./handler.ts";
 import { executeForHolder } from "./holder-writes.ts";
 import { type Acquire, type LockWait, type LockWaitContext, waitForLock } from "./lock-wait.ts";
-import { fullPollMs, type LongPoll, longPollOf } from "./long-poll.ts";
+import { longPollOf } from "./long-poll.ts";
 
 export type AcquireRequest = {
   readonly name: string;
@@ -66,21 +66,14 @@ export async function acquireOrPoll(
   const poll = longPollOf(query, context.limits);
   if (!poll.ok) return poll;
   const { waitMs = 0 } = request.body;
-  if (waitMs === 0 && poll.value.kind !== "untilDone") return acquire(request, write, context);
+  if (waitMs === 0 && query.untilDone !== true) return acquire(request, write, context);
 
   const signal = options.signal();
-  if (poll.value.kind !== "short")
-    return acquireAndWait(request, { write, signal, limit: limitOf(poll.value, waitMs) }, context);
+  if (poll.value.kind === "untilDone") return acquireAndWait(request, { write, signal }, context);
   const slot = context.waiters.tryAcquire(write.caller);
   if (!slot.ok) return err(tooManyOpen(slot.error));
   const { holdMs } = poll.value;
   return acquire(request, write, context, { holdMs, signal }).finally(slot.value);
-}
-
-/** A wait that fits into its poll ends with `wait_timeout`, which takes a moment to commit. */
-function limitOf(poll: LongPoll, waitMs: number): LockWait["limit"] {
-  if (poll.kind === "untilDone" || waitMs <= poll.holdMs) return undefined;
-  return { afterMs: poll.holdMs, waiter: poll.holdMs === fullPollMs ? "stays" : "leaves" };
 }
 
 /** Executes an acquire with `waitForLock`. */

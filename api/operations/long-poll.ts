@@ -1,5 +1,5 @@
 // How a REST request wants to wait, for a lock or at a barrier. Status 202 counts as success in
-// `curl -f` and in generated clients, so it is sent only where the client can expect it.
+// `curl -f` and in generated clients, so it is sent only to a client that asks for short polls.
 import { err, ok, type Result } from "../../src/base/result.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
 import type { ApiLimits } from "../limits/defaults.ts";
@@ -14,8 +14,6 @@ export const fullPollMs = 60_000;
 export type LongPoll =
   /** The client expects 202 at any time. */
   | { readonly kind: "short"; readonly holdMs: number }
-  /** The client expects 202 only after `fullPollMs`. The node's limit may end the request sooner. */
-  | { readonly kind: "full"; readonly holdMs: number }
   /** The client never expects 202. */
   | { readonly kind: "untilDone" };
 
@@ -23,10 +21,9 @@ export function longPollOf(
   query: { readonly holdMs?: number; readonly untilDone?: boolean },
   { longPollMsMax }: ApiLimits,
 ): Result<LongPoll, Problem> {
-  const isShort = defaulted(query.holdMs) < fullPollMs;
-  const holdMs = Math.min(defaulted(query.holdMs), longPollMsMax);
-  if (query.untilDone !== true) return ok({ kind: isShort ? "short" : "full", holdMs });
-  return isShort
+  const holdMs = defaulted(query.holdMs);
+  if (holdMs === fullPollMs) return ok({ kind: "untilDone" });
+  return query.untilDone === true
     ? err(invalidRequest("Send either holdMs or untilDone, but not both.", "query/untilDone"))
-    : ok({ kind: "untilDone" });
+    : ok({ kind: "short", holdMs: Math.min(holdMs, longPollMsMax) });
 }

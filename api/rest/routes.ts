@@ -105,6 +105,8 @@ function adviceOnActions(
   methods: readonly string[],
   { contract }: FallbackContext,
 ): string | undefined {
+  if (/^\/v1\/(locks|elections|groups)\/\{name\}\/\w+$/.test(template) && methods.includes("POST"))
+    return "It takes POST. To read a name that ends like this path, put - in the path and the name in `exactName`.";
   const actions = contract.operations.filter((one) => one.template.startsWith(`${template}/`));
   if (!template.endsWith("{name}") || actions.length === 0) return undefined;
   const list = actions.map((one) => `${one.method} ${one.template}`).join(", ");

@@ -79,13 +79,17 @@ const nothing = "() => undefined";
 /**
  * The console only inspects and breaks locks, sends no patches, adds to no counters, and has no hooks,
  * validators or tracing. It calls neither `getText` nor `resolve`, and writes only parsed JSON, text
- * and bytes, so it needs no warning about values that JSON cannot hold.
+ * and bytes, so it needs no check for values that JSON cannot hold.
  */
 const withoutUnusedCalls = [
   replacing("locks/locks.ts", { createLockClient: "createLockAdmin" }),
-  replacing("config/update.ts", { createPatch: nothing, warnOfEdits: nothing }),
-  replacing("config/schema-edits.ts", { schemaEdits: nothing }),
-  replacing("config/json-loss.ts", { warnOfLoss: nothing }),
+  replacing("config/update.ts", {
+    createPatch: nothing,
+    checkNumbers: nothing,
+    unmatchedItems: nothing,
+  }),
+  replacing("config/schema-edits.ts", { withoutSchemaEdits: nothing }),
+  replacing("config/json-loss.ts", { refuseLoss: nothing }),
   replacing("config/keys.ts", {
     createAdd: nothing,
     createGetText: nothing,
@@ -115,8 +119,8 @@ const withoutArgumentChecks: Plugin = {
   setup: ({ onLoad }) =>
     onLoad({ filter: /openapi\/client\/arguments\/(arguments|signatures)\.ts$/ }, () => ({
       contents: `export const withChecks = (api) => api;
-        export const checked = (method, signature, warn, call) => call;
-        export const clientSignatures = {}, createClientSignature = {};`,
+        export const checkArguments = () => {};
+        export const clientSignatures = {}, createClientParameters = {};`,
     })),
 };
 

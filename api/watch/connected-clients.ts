@@ -1,4 +1,4 @@
-// The open sockets and event streams of one node. Nothing here outlives a connection.
+// The open sockets and event streams of one node, and the reporting clients that have just left it.
 import type { IncomingMessage } from "node:http";
 import {
   type Caller,
@@ -7,20 +7,18 @@ import {
   nameTextError,
   type WatchTarget,
 } from "../../src/service/service.ts";
-import type { WatchReports } from "./watch-reports.ts";
+import { Departures, type Ending, type ListedWatch } from "./departures.ts";
 
 /** What a client says about itself. */
 export type Introduction = {
   readonly id: string | null;
   readonly name: string | null;
   readonly release: string | null;
+  /** The time since the client first connected to any node. */
+  readonly ageMs?: number;
 };
 
-/** `reports` is null unless the watch was opened with `reports`. */
-export type ListedWatch = {
-  readonly targets: readonly WatchTarget[];
-  readonly reports: WatchReports | null;
-};
+export type { ListedWatch };
 
 export type Connection = {
   readonly caller: Caller;
@@ -35,6 +33,8 @@ export type ListedConnection = {
   /** Unique among the connections that this process has had. */
   readonly number: number;
   readonly connectedAtMs: number;
+  /** Set once the connection has ended. */
+  readonly departure?: { readonly atMs: number; readonly closed: boolean };
 };
 
 export type ClientListing = { readonly connected: ConnectedClients };
@@ -53,7 +53,9 @@ export function introductionIn(text: unknown): Introduction {
     return /^[\w.+-]{1,64}$/.test(found) ? detached(found) : null;
   };
   const name = fields.get("name") ?? "";
+  const age = fields.get("ageMs") ?? "";
   return {
+    ...(/^\d{1,13}$/.test(age) && { ageMs: Number(age) }),
     id: word("id"),
     name: nameTextError(name, labelBytesMax) === null ? detached(name) : null,
     release: word("release"),
@@ -62,13 +64,21 @@ export function introductionIn(text: unknown): Introduction {
 
 export const clientHeader = "keyhold-client";
 
+type Clock = { wallTimeMs(): number; monotonicMs(): number };
+
 export class ConnectedClients {
-  readonly #wallTimeMs: () => number;
+  readonly #clock: Clock;
+  readonly #departures: Departures<ListedConnection>;
   readonly #open = new Set<ListedConnection>();
   #lastNumber = 0;
 
-  constructor(wallTimeMs: () => number) {
-    this.#wallTimeMs = wallTimeMs;
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#departures = new Departures(() => clock.monotonicMs());
+  }
+
+  get departed(): readonly ListedConnection[] {
+    return this.#departures.all;
   }
 
   get all(): ReadonlySet<ListedConnection> {
@@ -83,22 +93,37 @@ export class ConnectedClients {
     return count;
   }
 
-  /** Lists a connection until the returned function is called. */
-  add(connection: Connection): () => void {
-    const connectedAtMs = Math.floor(this.#wallTimeMs());
+  /** Lists a connection until the returned function is called, and then as departed if it reported. */
+  add(connection: Connection): (ending?: Ending) => void {
+    const connectedAtMs = Math.floor(this.#clock.wallTimeMs());
     const listed = { connection, number: ++this.#lastNumber, connectedAtMs };
     this.#open.add(listed);
-    return () => void this.#open.delete(listed);
+    return (ending) => {
+      if (this.#open.delete(listed) && ending !== undefined) this.#depart(listed, ending);
+    };
+  }
+
+  #depart(listed: ListedConnection, { targets, closed }: Ending): void {
+    if (targets.length === 0) return;
+    // The original `watches` would keep the whole session in memory.
+    const connection = { ...listed.connection, watches: constant([{ targets, reports: null }]) };
+    const departure = { atMs: Math.floor(this.#clock.wallTimeMs()), closed };
+    this.#departures.add({ ...listed, connection, departure }, closed);
   }
 
   /** As `add`, for a response that streams one watch and cannot report. */
   addStream(request: IncomingMessage, caller: Caller, targets: readonly WatchTarget[]): () => void {
-    return this.add({
+    const unlist = this.add({
       caller,
       address: request.socket.remoteAddress ?? "unknown",
       transport: "stream",
       introduction: introductionIn(request.headers[clientHeader]),
       watches: () => [{ targets, reports: null }],
     });
+    return () => unlist();
   }
+}
+
+function constant<Value>(value: Value): () => Value {
+  return () => value;
 }

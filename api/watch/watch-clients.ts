@@ -4,6 +4,7 @@ import { invalidRequest, problemShape } from "../contract/problem.ts";
 import { Confirmations } from "./confirmations.ts";
 import type { Introduction } from "./connected-clients.ts";
 import type { CallSession, CallSocket, WatchContext } from "./context.ts";
+import { ReportedTargets } from "./departures.ts";
 import type { InboundBacklog } from "./inbound.ts";
 import { LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
@@ -47,8 +48,8 @@ export type WatchClient = {
   receive(event: string, message: unknown, reply: Reply | undefined): void;
   /** The kernel has taken everything that was sent. */
   settled(): void;
-  /** The connection has closed. */
-  gone(): void;
+  /** The connection has ended. `hasClosed`: the client said that it leaves. */
+  gone(hasClosed?: boolean): void;
 };
 
 export type WatchClients = {
@@ -99,9 +100,10 @@ function createWatchClients(context: WatchContext): WatchClients {
           calls?.onWriterIdle();
           session.onWriterIdle();
         },
-        gone() {
+        gone(hasClosed = false) {
           clients.delete(client);
-          unlist();
+          client.reported.noteOpen(session.watches());
+          unlist(client.reported.atEnd(hasClosed));
           client.locks.close();
           calls?.close();
           session.dispose();
@@ -158,6 +160,7 @@ function createHost(context: WatchContext, clientCount: () => number): SessionHo
 
 type Connected = {
   readonly session: WatchSession;
+  readonly reported: ReportedTargets;
   readonly locks: LockMessages;
   readonly calls: CallSession | undefined;
   readonly writer: SocketWriter;
@@ -216,6 +219,7 @@ function createClient(
   let unauthenticatedSinceMs: number | undefined;
   const client: Connected = {
     session,
+    reported: new ReportedTargets(),
     locks: new LockMessages(caller, context),
     calls,
     writer,
@@ -267,17 +271,28 @@ function checkClients(clients: ReadonlySet<Connected>, host: SessionHost): void 
 }
 
 type Handler = (
-  client: Pick<Connected, "session" | "locks">,
+  client: Pick<Connected, "session" | "locks" | "reported">,
   message: unknown,
   reply: (ack: object) => void,
 ) => void | Promise<void>;
 
+const openWatch: Handler = async ({ session, reported }, message, reply) => {
+  await session.open(message, reply);
+  reported.noteOpen(session.watches());
+};
+
+const closeWatch: Handler = ({ session, reported }, message, reply) => {
+  reported.noteOpen(session.watches());
+  session.close(message, reply);
+  reported.noteClosed(session.watches());
+};
+
 const handlers: ReadonlyMap<string, Handler> = new Map<string, Handler>([
-  ["watch:open", ({ session }, message, reply) => session.open(message, reply)],
+  ["watch:open", openWatch],
   ["watch:ack", ({ session }, message) => session.acknowledge(message)],
   ["watch:confirm", ({ session }, message) => session.confirm(message)],
   ["watch:report", ({ session }, message, reply) => session.report(message, reply)],
-  ["watch:close", ({ session }, message, reply) => session.close(message, reply)],
+  ["watch:close", closeWatch],
   ["lease:keepalive", ({ session }, message, reply) => session.keepalive(message, reply)],
   ["lock:acquire", ({ locks }, message, reply) => locks.acquire(message).then(reply)],
   ["lock:release", ({ locks }, message, reply) => locks.release(message).then(reply)],
@@ -299,7 +314,7 @@ type Received = {
 
 /** Must not throw into the transport, whatever the client sends. */
 function receive(
-  { session, locks, calls, writer, failed }: Connected,
+  { session, locks, reported, calls, writer, failed }: Connected,
   { event, message, reply }: Received,
 ): void {
   if (event === "calls" && calls !== undefined) {
@@ -324,7 +339,7 @@ function receive(
     isBounded: event === "watch:confirm",
     handle: async () => {
       try {
-        await handle({ session, locks }, message, sendReply);
+        await handle({ session, locks, reported }, message, sendReply);
       } catch (error) {
         failed(error, event);
       }

@@ -63,8 +63,8 @@ export function createWatchGateway(context: WatchContext): WatchGateway {
         if (event === "calls") guards.backpressure.delayEviction = delayEviction;
         client.receive(event, message, reply);
       });
-      socket.on("disconnect", () => {
-        client.gone();
+      socket.on("disconnect", (reason) => {
+        client.gone(reason === "client namespace disconnect");
         // Without a session, nothing would enforce timeouts on the connection.
         socket.conn.close();
       });

@@ -18,7 +18,7 @@ const advice: Partial<Record<HttpCode, string>> = {
   not_holder: "Stop the protected work.",
   out_of_range: "The response has the counter's value.",
   approval_required: "Propose the change for approval.",
-  reference_broken: "It is missing, circular or too deep.",
+  reference_broken: "It is missing, circular or too deep, or has other fields.",
   not_caught_up: "Try again when `lagEntries` is small.",
   id_reused: "Choose a new ID.",
   compacted: "Read the current state, or watch from a snapshot.",

@@ -1,7 +1,7 @@
 import { type ClusterClient, createClusterClient } from "./admin/cluster.ts";
 import { createIdentityClient, type IdentityClient } from "./admin/identity.ts";
-import { checked, withChecks } from "./arguments/arguments.ts";
-import { clientSignatures, createClientSignature } from "./arguments/signatures.ts";
+import { checkArguments, withChecks } from "./arguments/arguments.ts";
+import { clientSignatures, createClientParameters } from "./arguments/signatures.ts";
 import { linkedController, onAbort, pause } from "./base/signals.ts";
 import { type ConfigClient, createConfigClient } from "./config/config.ts";
 import { createTransport, type Transport } from "./connection/transport.ts";
@@ -94,9 +94,8 @@ export type KeyholdClient = {
  * precedence over these variables. The files may be replaced while the client runs.
  *
  * Network and cluster failures are returned as a `Result`, never thrown. Programming errors are
- * thrown: this function and the client's methods throw TypeError for invalid options. That includes
- * an unsupported option on a write that looks like a condition or a TTL, such as `ifRevision`. A
- * read only warns about such an option, and every call warns once about a misspelled one.
+ * thrown: this function and the client's methods throw TypeError for an unknown option, for an
+ * argument of the wrong type, and for a guard or a condition that is null or undefined.
  *
  * @example
  * ```ts
@@ -108,8 +107,8 @@ export type KeyholdClient = {
  */
 export function createClient(given: Partial<ClientOptions> | string = {}): KeyholdClient {
   const options = withVariables(given);
-  const { warn } = { ...hostEnvironment, ...options.environment };
-  const settings = checked("createClient", createClientSignature, warn, toSettings)(options);
+  checkArguments("createClient", createClientParameters, options);
+  const settings = toSettings(options);
   const { controller, unlink } = linkedController([options.signal]);
   const transport = createTransport(settings, controller.signal);
   const { lifecycle } = transport;
@@ -163,7 +162,7 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
       await operations.waitFor(clock, shutDown(shutdownOptions), mayReturn);
     },
   };
-  return withChecks(client, clientSignatures, warn);
+  return withChecks(client, clientSignatures);
 }
 
 /** The most time that a shutdown reserves at its end for jobs to stop and record their handover. */
@@ -193,12 +192,6 @@ async function drain(
 }
 
 /**
- * Likely misspellings of `endpoints`. If one were ignored, the client would connect to the cluster
- * in `KEYHOLD_ENDPOINTS` instead.
- */
-const misspellings = ["endpoint", "url", "urls", "baseUrl", "host", "hosts"];
-
-/**
  * Completes options without `endpoints` from the variables that the CLI reads too. With
  * `endpoints`, no variable is read, so that a token is never sent to a cluster that it was not
  * meant for. Throws TypeError if no endpoint is known or a file is unreadable.
@@ -209,7 +202,7 @@ function withVariables(given: Partial<ClientOptions> | string): ClientOptions {
   const environment: Environment = { ...hostEnvironment, ...given?.environment };
   const listed = environment.variable?.("KEYHOLD_ENDPOINTS");
   const isMalformed = given === null || Array.isArray(given) || given.endpoints !== undefined;
-  if (listed === undefined || isMalformed || misspellings.some((name) => name in given)) {
+  if (listed === undefined || isMalformed) {
     throw new TypeError(
       'createClient needs { endpoints: ["http://HOST:7001", ...] }, or the URL of one node, or the variable KEYHOLD_ENDPOINTS',
     );

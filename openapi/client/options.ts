@@ -255,13 +255,9 @@ export function toSettings(options: ClientOptions): Settings {
   };
 }
 
-/** A client works without its name, so a wrong one only warns. */
-function nameIn({ name, environment }: ClientOptions): string | undefined {
-  if (name === undefined || name === null || name === "") return undefined;
-  if (isName(name)) return name;
-  const { warn } = { ...hostEnvironment, ...environment };
-  warn?.("name is ignored: it must be a string of at most 256 bytes, without control characters");
-  return undefined;
+function nameIn({ name }: ClientOptions): string | undefined {
+  if (!name || isName(name)) return name || undefined;
+  throw new TypeError("name must be a string of at most 256 bytes, without control characters");
 }
 
 function isName(name: unknown): name is string {
@@ -275,14 +271,19 @@ function isName(name: unknown): name is string {
  */
 function introductionOf(
   given: string | undefined,
-  { owner, newRequestId }: Environment,
+  { owner, newRequestId, clock }: Environment,
 ): Settings["introduction"] {
   let id: string | undefined;
+  let firstMs: number | undefined;
   return () => {
+    const nowMs = clock.monotonicMs();
+    firstMs ??= nowMs;
+    // The age distinguishes a new client from one that reconnects.
+    const ageMs = String(Math.floor(nowMs - firstMs));
     id ??= unlessThrown(hostEnvironment.newRequestId) ?? unlessThrown(newRequestId);
     const name = given ?? unlessThrown(owner);
     return String(
-      new URLSearchParams({ ...(id && { id }), release, ...(isName(name) && { name }) }),
+      new URLSearchParams({ ...(id && { id }), release, ageMs, ...(isName(name) && { name }) }),
     );
   };
 }

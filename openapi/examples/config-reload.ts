@@ -7,7 +7,7 @@
  *   keyhold put pool/size 20
  */
 import { z } from "zod";
-import { createClient } from "../client/index.ts";
+import { createClient, unwrap } from "../client/index.ts";
 import { cacheFile } from "../node/cache-file.ts";
 
 const [cache = "./pool-settings.json", ...urls] = process.argv.slice(2);
@@ -25,8 +25,7 @@ settings.onStatus(({ rejected, watchFailure }) => {
     say(`rejected ${name}, keeping ${settings.value.size}: ${detail}`);
 });
 
-const ready = await settings.ready({ timeoutMs: 5_000 });
-if (!ready.ok) say(`using the defaults: ${ready.error.detail}`);
+await unwrap(settings.ready({ timeoutMs: 5_000 }));
 say(`started with ${settings.value.size} from the ${settings.status.source}`);
 settings.onChange(({ value }) => say(`resized to ${value.size}`));
 

@@ -9,7 +9,7 @@
 import type { AddressInfo } from "node:net";
 import express from "express";
 import { z } from "zod";
-import { createClient } from "../client/index.ts";
+import { createClient, unwrap } from "../client/index.ts";
 
 const urls = process.argv.slice(2);
 const client = createClient({ endpoints: urls.length > 0 ? urls : ["http://127.0.0.1:7001"] });
@@ -18,9 +18,8 @@ const flags = client.config.live("flags/", {
   schema: z.object({ checkout: z.enum(["old", "new"]), banner: z.string().max(80).nullable() }),
   defaults: { checkout: "old", banner: null },
 });
-// Wait for the stored flags before serving. If the cluster is unreachable, start with the defaults.
-const ready = await flags.ready({ timeoutMs: 2_000 });
-if (!ready.ok) process.stderr.write(`using the default flags: ${ready.error.detail}\n`);
+// Serve nothing without the stored flags.
+await unwrap(flags.ready());
 
 const app = express();
 app.get("/", (_request, response) => {

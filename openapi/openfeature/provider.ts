@@ -19,13 +19,21 @@ import type { KeyholdClient } from "../client/client.ts";
 import { isPlainObject } from "../client/config/references.ts";
 import { hasLabels, isInPercent } from "../client/config/rollouts.ts";
 import type { LiveCache } from "../client/live/cache.ts";
-import { type Layered, Layers, type MergeRule, originsOf } from "../client/live/layers.ts";
+import {
+  describeConflict,
+  type Layered,
+  Layers,
+  type MergeRule,
+  mergeChoices,
+  originsOf,
+} from "../client/live/layers.ts";
 import {
   type AnyValues,
   findIn,
   type LiveConfig,
   type LiveEntry,
   type LiveStatus,
+  prefixesOf,
 } from "../client/live/live.ts";
 import type { StoredValues } from "../client/live/table.ts";
 import { frozen } from "../client/live/values.ts";
@@ -35,7 +43,7 @@ import type { Rollout } from "../generated/types.ts";
 /** Options of `KeyholdProvider`. */
 export type KeyholdProviderOptions = {
   /**
-   * The flag `checkout` is the key `${prefix}checkout`, so the prefix usually ends with a slash.
+   * The flag `checkout` is the key `${prefix}checkout`, so the prefix must end with a separator.
    * Several prefixes are layers: a later one overrides an earlier one, and `flagMetadata.key` says
    * which key was used.
    */
@@ -71,7 +79,9 @@ type StatusEvent = ProviderEvents.Ready | ProviderEvents.Stale | ProviderEvents.
  * The variant is `candidate` for a rollout's value, and otherwise `stable`. The reason is `STATIC`
  * without a rollout. With one, it is `TARGETING_MATCH` if the labels selected the variant, `SPLIT`
  * if the hash did, and `DEFAULT` without a `targetingKey`. It is `STALE` while the client has no
- * current node.
+ * current node or may not read all flags, and for the last valid value of a rejected flag. A rejected
+ * flag without such a value fails with `PARSE_ERROR`. `config.live` has the rules for rejected
+ * values, and for references, which give the stable value of their key.
  *
  * If initialization fails, the provider keeps trying, and emits `Ready` once it has the flags.
  * Closing the provider leaves the client open.
@@ -91,18 +101,17 @@ export class KeyholdProvider implements Provider {
   readonly #options: KeyholdProviderOptions;
   #flags: Flags | undefined;
 
-  /** Throws TypeError without a `prefix`. */
+  /** Throws TypeError if `prefix` is missing, does not end with a separator, or has a `*`. */
   constructor(client: Pick<KeyholdClient, "config">, options: KeyholdProviderOptions) {
-    const prefixes = [options?.prefix].flat();
-    if (prefixes.length === 0 || prefixes.some((prefix) => typeof prefix !== "string"))
-      throw new TypeError('KeyholdProvider needs a prefix, such as { prefix: "flags/" }');
+    prefixesOf(options?.prefix, "KeyholdProvider");
     this.#client = client;
     this.#options = options;
   }
 
   /**
    * Called by OpenFeature. Rejects if neither the cluster nor the cache has supplied the flags
-   * within `timeoutMs`.
+   * within `timeoutMs`, if a flag is rejected and the cache has no valid value for it, or if the
+   * token may not read all flags.
    */
   async initialize(): Promise<void> {
     const { prefix, cache, merge, timeoutMs } = this.#options;
@@ -183,15 +192,21 @@ export class KeyholdProvider implements Provider {
       errorMessage,
     });
     const flags = this.#flags;
-    if (flags === undefined || flags.status.source === "nothing")
-      return failure(ErrorCode.PROVIDER_NOT_READY, "The flags have not been loaded yet.");
+    if (flags === undefined || flags.status.source === "nothing") {
+      const cause = flags === undefined ? "" : ` ${causeOf(flags.status)}`;
+      return failure(ErrorCode.PROVIDER_NOT_READY, `The flags have not been loaded yet.${cause}`);
+    }
     const { prefix } = this.#options;
-    const flag = findIn(flags, name);
-    const found = flag && this.#evaluate(name, flag.key, flag.value as Flag | LayeredFlag, context);
+    const { stored, rejected } = findIn(flags, name);
+    const missing = rejected.find(({ isMissing }) => isMissing);
+    if (missing !== undefined) return failure(ErrorCode.PARSE_ERROR, missing.detail);
+    const found =
+      stored && this.#evaluate(name, stored.key, stored.value as Flag | LayeredFlag, context);
     if (found === undefined) {
       const keys = [prefix].flat().map((each) => `"${each}${name}"`);
       return failure(ErrorCode.FLAG_NOT_FOUND, `The key ${keys.join(" or ")} does not exist.`);
     }
+    if (typeof found === "string") return failure(ErrorCode.PARSE_ERROR, found);
     const { key, details } = found;
     if (typeof prefix !== "string") details.flagMetadata = { ...details.flagMetadata, key };
     if (type === "number") details.value = unwrappedNumber(details.value);
@@ -201,21 +216,26 @@ export class KeyholdProvider implements Provider {
         ErrorCode.TYPE_MISMATCH,
         `The value of "${key}" has the type ${actual}, not ${type}.`,
       );
-    const isStale = eventFor(flags.status) !== ProviderEvents.Ready;
+    const isStale = rejected.length > 0 || eventFor(flags.status) !== ProviderEvents.Ready;
     return { ...details, value: details.value as Value, ...(isStale ? { reason: STALE } : {}) };
   }
 
-  /** The variant and the reason of a merged flag are those of the last rollout that is part of it. */
+  /**
+   * The variant and the reason of a merged flag are those of the last rollout that is part of it.
+   * Returns the reason if the selected values cannot be combined without the option `merge`.
+   */
   #evaluate(
     name: string,
     key: string,
     flag: Flag | LayeredFlag,
     context: EvaluationContext,
-  ): { readonly key: string; readonly details: ResolutionDetails<unknown> } | undefined {
+  ): { readonly key: string; readonly details: ResolutionDetails<unknown> } | string | undefined {
     if (!("parts" in flag)) return { key, details: evaluate(key, flag, context) };
     const parts = new Map(flag.parts.map(([part, one]) => [part, evaluate(part, one, context)]));
     const { prefix, merge } = this.#options;
-    const { names } = new Layers([prefix].flat(), merge).merge(parts, ({ value }) => value);
+    const layers = new Layers([prefix].flat(), merge);
+    const { names, conflicts } = layers.merge(parts, ({ value }) => value);
+    if (conflicts[0] !== undefined) return `${describeConflict(conflicts[0])}; ${mergeChoices}`;
     const merged = names.get(name);
     if (merged === undefined) return undefined;
     const inside = [...names.values()].filter((one) => `${one.name}/`.startsWith(`${name}/`));
@@ -238,15 +258,17 @@ export class KeyholdProvider implements Provider {
   }
 }
 
-function eventFor({ state, source }: LiveStatus): StatusEvent {
-  if (state === "closed" || source === "nothing") return ProviderEvents.Error;
+function eventFor({ state, source, watchFailure }: LiveStatus): StatusEvent {
+  if (state === "closed" || source === "nothing" || watchFailure?.code === "permission_denied")
+    return ProviderEvents.Error;
   return source === "cluster" && state !== "away" ? ProviderEvents.Ready : ProviderEvents.Stale;
 }
 
-function causeOf({ state, watchFailure, lastError }: LiveStatus): string {
-  return state === "closed"
-    ? "The Keyhold client was closed."
-    : (watchFailure?.detail ?? lastError ?? "No Keyhold node is connected.");
+function causeOf({ state, rejected, watchFailure, lastError }: LiveStatus): string {
+  if (state === "closed") return "The Keyhold client was closed.";
+  return (
+    watchFailure?.detail ?? lastError ?? rejected[0]?.detail ?? "No Keyhold node is connected."
+  );
 }
 
 /** The part of a key that evaluation needs. It is cached as JSON, so a binary value is omitted. */

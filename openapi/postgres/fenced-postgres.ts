@@ -5,8 +5,24 @@
  *
  * @module
  */
-import { optionWarnings } from "../client/arguments/option-warnings.ts";
-import { err, KeyholdError, ok, type Result, unwrap } from "../client/result.ts";
+import {
+  anything,
+  callback,
+  checkArguments,
+  kind,
+  object,
+  required,
+} from "../client/arguments/arguments.ts";
+import type { WorkFailed } from "../client/errors.ts";
+import {
+  err,
+  failureIn,
+  KeyholdError,
+  ok,
+  type Result,
+  type Succeeded,
+  unwrap,
+} from "../client/result.ts";
 import {
   type Claimant,
   type ClaimError,
@@ -56,6 +72,8 @@ export type PostgresPool<Client> = {
  */
 export type FencedTransactionError =
   | ClaimError
+  /** The work returned a failure, so the transaction was rolled back. `cause` is that error. */
+  | WorkFailed
   /**
    * PostgreSQL was unreachable, rejected the claim or the commit, or lost the connection before the
    * commit. Or the work ended the transaction, or left a cursor open. `cause` is the error, which is
@@ -84,7 +102,9 @@ export type FencedPostgres<Client> = {
    * fails the transaction, unless the commit has already been sent. So does a COMMIT or a ROLLBACK
    * from `work`. The client is a new object in each transaction.
    *
-   * Only a throw rolls back, and the call then rejects with that error. A returned failure commits.
+   * If `work` throws, the transaction rolls back and the call rejects with that error. If it returns
+   * a failed `Result`, the transaction rolls back and the call fails with `work_failed`.
+   *
    * If the connection or the hold is lost, the call fails with `postgres_failed`. After a lost hold,
    * it does not wait for `work`. It rejects with a TypeError for a shared lock.
    *
@@ -102,11 +122,18 @@ export type FencedPostgres<Client> = {
     hold: FencedHold,
     work: (client: Client) => Value | Promise<Value>,
     options?: FencedTransactionOptions,
-  ): Promise<Result<Value, FencedTransactionError>>;
+  ): Promise<Result<Succeeded<Value>, FencedTransactionError>>;
 };
 
 const isolationLevels = ["read committed", "repeatable read", "serializable"];
-const warnOfOptions = optionWarnings("fencedPostgres.transaction", "isolation");
+const isolationLevel = kind(`one of: ${isolationLevels.join(", ")}`, (given) =>
+  isolationLevels.includes(given as string),
+);
+const transactionParameters = {
+  hold: anything,
+  work: required(callback),
+  options: object({ isolation: isolationLevel }),
+};
 
 /**
  * Wraps a `pg` pool so that PostgreSQL checks fencing tokens. Each lock's highest token is a row of
@@ -128,16 +155,13 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
   return {
     async transaction(hold, work, options) {
       const claimant = claimantOf(hold);
-      warnOfOptions(options);
-      const isolation = options?.isolation;
-      if (isolation !== undefined && !isolationLevels.includes(isolation))
-        throw new TypeError(`isolation must be one of: ${isolationLevels.join(", ")}`);
+      checkArguments("fencedPostgres.transaction", transactionParameters, hold, work, options);
       const connected = await pool.connect().then(ok, notCommitted);
       if (!connected.ok) return connected;
 
       const session = new Session(connected.value, claimant);
       try {
-        const claimed = await session.begin(isolation);
+        const claimed = await session.begin(options?.isolation);
         return claimed.ok ? await session.finish(work) : claimed;
       } finally {
         session.release();
@@ -257,17 +281,19 @@ class Session<Client extends PostgresPoolClient> {
   /** Runs `work`, and commits or rolls back. */
   async finish<Value>(
     work: (client: Client) => Value | Promise<Value>,
-  ): Promise<Result<Value, FencedTransactionError>> {
+  ): Promise<Result<Succeeded<Value>, FencedTransactionError>> {
     this.#claimedAtMs = performance.now();
     const timer = setInterval(() => {
       if (this.#phase !== "committing" && this.#checkHold() !== undefined) return;
       if (this.#phase !== "working") this.#checkWait();
     }, checkIntervalMs);
     // After a loss, `work` may never settle: closing a cursor waits for the closed connection.
-    const outcome = await new Promise<Result<Value, FencedTransactionError>>((resolve, reject) => {
-      this.#giveUp = resolve;
-      this.#run(work).then(resolve, reject);
-    }).finally(() => clearInterval(timer));
+    const outcome = await new Promise<Result<Succeeded<Value>, FencedTransactionError>>(
+      (resolve, reject) => {
+        this.#giveUp = resolve;
+        this.#run(work).then(resolve, reject);
+      },
+    ).finally(() => clearInterval(timer));
     if (outcome.ok || !this.#statements.hasUnread) return outcome;
     const detail = outcome.error.detail.replace(
       /^Nothing was committed/,
@@ -285,7 +311,7 @@ class Session<Client extends PostgresPoolClient> {
 
   async #run<Value>(
     work: (client: Client) => Value | Promise<Value>,
-  ): Promise<Result<Value, FencedTransactionError>> {
+  ): Promise<Result<Succeeded<Value>, FencedTransactionError>> {
     let value: Value;
     try {
       value = await work(scopedClient(this.#client, (...args) => this.#query(args)));
@@ -308,10 +334,16 @@ class Session<Client extends PostgresPoolClient> {
       return this.#failure(this.#late);
     }
 
+    const failure = failureIn(value);
+    if (failure !== undefined) {
+      await this.#rollBack();
+      return err({ ...failure, detail: `Nothing was committed: ${failure.detail}` });
+    }
+
     this.#phase = "committing";
     try {
       await this.#statements.commit();
-      return ok(value);
+      return ok(value as Succeeded<Value>);
     } catch (cause) {
       return commitFailure(this.#explained(cause), await this.#rollBack());
     }

@@ -4,9 +4,19 @@
  * @category Optional
  * @module
  */
-import { conditionOrTtlIn } from "../client/arguments/option-names.ts";
-import { optionWarnings } from "../client/arguments/option-warnings.ts";
-import { hostEnvironment } from "../client/environment.ts";
+import {
+  anything,
+  callback,
+  checkArguments,
+  digits,
+  flag,
+  isObject,
+  kind,
+  object,
+  required,
+  withChecks,
+  write,
+} from "../client/arguments/arguments.ts";
 import { fencingOf } from "../client/locks/fences.ts";
 import { err, ok, type Result } from "../client/result.ts";
 import { beginCall, guarded, type Mode, receiptMinutes } from "./guard.ts";
@@ -63,7 +73,8 @@ export type FencedSetOptions = { readonly ttlMs?: number };
 /**
  * Redis writes that are guarded by a fencing token. Each fails with `stale_fence` if Redis has seen
  * a higher token. A call runs at most once, even if the Redis client resends it. Failures are
- * returned as results; only an invalid hold or an unsupported option rejects.
+ * returned as results. A call rejects with a TypeError for a shared lock, an unknown option, or a
+ * value that is not a string, a finite number or bytes.
  */
 export type FencedRedis = {
   /**
@@ -169,30 +180,26 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
     throw new TypeError(
       "fencedRedis needs the eval method of ioredis, and this is a client of node-redis. Use ioredis.",
     );
+  checkArguments(
+    "fencedRedis",
+    { redis: anything, options: object({ fenceKey: callback }) },
+    redis,
+    options,
+  );
   const fenceKey = options.fenceKey ?? ((lock: string) => `keyhold:fence:${lock}`);
-  warnOfOptions(options);
   const run = <Value>(hold: FenceProof, step: Step) => runStep<Value>(redis, fenceKey, hold, step);
   const claim: FencedRedis["claim"] = (hold, given) => {
-    warnOfClaimOptions(given);
     const mode = given?.adoptStore === true ? "adopt" : "write";
     return run(hold, { script: "", keys: [], arguments: [], mode });
   };
-  return {
+  const methods: FencedRedis = {
     claim,
-    set: async (hold, key, value, given = {}) => {
-      const unknown = conditionOrTtlIn(given, "ttlMs");
-      if (unknown !== undefined)
-        throw new TypeError(
-          `fencedRedis.set does not support the option ${JSON.stringify(unknown)}. Its only option is ttlMs.`,
-        );
-      warnOfSetOptions(given);
-      const { ttlMs } = given;
-      return run(hold, {
+    set: (hold, key, value, { ttlMs } = {}) =>
+      run(hold, {
         script: setScript,
         keys: [key],
         arguments: [value, ...(ttlMs === undefined ? [] : [ttlMs])],
-      });
-    },
+      }),
     del: (hold, ...keys) => run(hold, { script: deleteScript, keys, arguments: [], mode: "free" }),
     hset: (hold, key, fields) =>
       run(hold, { script: hashScript, keys: [key], arguments: Object.entries(fields).flat() }),
@@ -205,6 +212,7 @@ export function fencedRedis(redis: RedisScripts, options: FencedRedisOptions = {
       return run(hold, { script, keys, arguments: arguments_ });
     },
   };
+  return withChecks(methods, signatures, "fencedRedis.");
 }
 
 /** A program may have given such a client an `eval` of its own. */
@@ -213,10 +221,28 @@ function isNodeRedis(redis: RedisScripts): boolean {
   return typeof isOpen === "boolean" && evalSha !== undefined && !Object.hasOwn(redis, "eval");
 }
 
-const warnOfOptions = optionWarnings("fencedRedis", "fenceKey");
-const warnOfClaimOptions = optionWarnings("fencedRedis.claim", "adoptStore");
-const warnOfSetOptions = optionWarnings("fencedRedis.set", "ttlMs");
-let hasWarnedOfHold = false;
+/** ioredis would store anything else as text such as "[object Object]", "NaN" or "". */
+function isStorable(value: unknown): boolean {
+  return (
+    /^(string|bigint|boolean)$/.test(typeof value) ||
+    Number.isFinite(value) ||
+    ArrayBuffer.isView(value)
+  );
+}
+
+const hold = anything;
+const storable = required(kind("a string, a finite number or bytes", isStorable));
+const fields = kind(
+  "an object whose fields are strings, finite numbers or bytes",
+  (given) => isObject(given) && Object.values(given as object).every(isStorable),
+);
+const signatures = {
+  claim: write({ hold, options: object({ adoptStore: flag }) }),
+  set: write({ hold, key: storable, value: storable, options: object({ ttlMs: digits }) }),
+  del: write({ hold }),
+  hset: write({ hold, key: storable, fields: required(fields) }),
+  eval: write({ hold, script: storable }),
+};
 
 type Step = {
   readonly script: string;
@@ -234,10 +260,7 @@ async function runStep<Value>(
   step: Step,
 ): Promise<Result<Value, FencedError>> {
   const { storeId, fences, objection, loss } = fencingOf(hold);
-  if (objection !== undefined && !hasWarnedOfHold) {
-    hasWarnedOfHold = true;
-    hostEnvironment.warn?.(`fencedRedis ${objection}`);
-  }
+  if (objection !== undefined) throw new TypeError(`fencedRedis ${objection}`);
   // Locks that share a key count with their highest fence, or the hold would reject itself.
   const byKey = new Map<string, Lock>();
   for (const [name, fence] of fences) {

@@ -319,7 +319,10 @@ export type Page<Item> = {
 export type QueryResults = {
   readonly config: ConfigEntry | null;
   readonly configVersion: ConfigEntry | null;
-  readonly configList: Page<ConfigEntry>;
+  readonly configList: Page<ConfigEntry> & {
+    /** The caller may read only a part of the prefix. */
+    readonly narrowed?: true;
+  };
   readonly rollbackPlan: Page<RollbackStep>;
   readonly purgePlan: Page<readonly Purgeable[]>;
   readonly restorableKeys: Page<string>;

@@ -53,7 +53,8 @@ const cache = new Map();
 
 function handle({ schema, values }) {
   try {
-    const validate = cache.get(schema) ?? compileSchema(schema);
+    const isNew = values.length === 0;
+    const validate = (isNew ? undefined : cache.get(schema)) ?? compileSchema(schema, { isNew });
     cache.set(schema, validate);
     return { ok: true, value: values.map(validate) };
   } catch (error) {

@@ -14,6 +14,7 @@ import {
   violation,
 } from "./check.ts";
 import { checkKeywords, type Draft, draft07, draftOf, keywords, metaSchemas } from "./drafts.ts";
+import { rejectIgnoredRules } from "./ignored-rules.ts";
 import { isObject, isString, type JsonObject } from "./json-values.ts";
 import { ignoresSiblings, References, type Resource, resolve } from "./references.ts";
 
@@ -26,11 +27,14 @@ export type Validator = (json: Uint8Array) => Violation | null;
 const noScope: DynamicScope = new Map();
 const metaChecks = new Map<Draft, Check>();
 
-/** Throws an Error that names the problem if `text` is not a supported schema. */
-export function compileSchema(text: string): Validator {
+/**
+ * Throws an Error that names the problem if `text` is not a supported schema. A new schema must not
+ * have rules that would be ignored. A stored one may, and its other rules still apply.
+ */
+export function compileSchema(text: string, { isNew = false } = {}): Validator {
   const document = exactJson.parse(text);
   checkAgainstMetaSchema(document, draftOf(document));
-  const check = compileDocument(document);
+  const check = compileDocument(document, isNew);
   return (json) => {
     let value: unknown;
     try {
@@ -62,8 +66,8 @@ function metaCheckOf(draft: Draft): Check {
   return check;
 }
 
-function compileDocument(document: unknown): Check {
-  return isObject(document) ? new Compiler(document).compileAll() : booleanSchema(document);
+function compileDocument(document: unknown, isNew = false): Check {
+  return isObject(document) ? new Compiler(document, isNew).compileAll() : booleanSchema(document);
 }
 
 function booleanSchema(schema: unknown): Check {
@@ -77,6 +81,7 @@ function booleanSchema(schema: unknown): Check {
  */
 class Compiler {
   readonly #document: JsonObject;
+  readonly #isNew: boolean;
   readonly #references: References;
   readonly #compiled = new Map<JsonObject, Check>();
   readonly #dynamicAnchors = new Map<Resource, DynamicScope>();
@@ -86,7 +91,8 @@ class Compiler {
    */
   readonly #pending: (() => void)[] = [];
 
-  constructor(document: JsonObject) {
+  constructor(document: JsonObject, isNew: boolean) {
+    this.#isNew = isNew;
     this.#document = document;
     this.#references = new References(document, checkAgainstMetaSchema);
   }
@@ -107,6 +113,7 @@ class Compiler {
   #compileKeywords(schema: JsonObject): Check {
     const resource = this.#references.resourceOf(schema);
     if (!resource.isMetaSchema) checkKeywords(schema, resource.draft);
+    if (!resource.isMetaSchema && this.#isNew) rejectIgnoredRules(schema, resource.draft);
     this.#rejectReferenceCycle(schema);
     const context: KeywordContext = {
       schema,

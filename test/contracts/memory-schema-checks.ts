@@ -10,7 +10,7 @@ export function memorySchemaChecks(): SchemaChecks {
     async check(schema, values, isWanted = () => true) {
       if (!isWanted()) return err({ kind: "putOff", retryMs: 0 });
       try {
-        return ok(values.map(compileSchema(schema)));
+        return ok(values.map(compileSchema(schema, { isNew: values.length === 0 })));
       } catch (error) {
         return err({ kind: "unusable", why: (error as Error).message });
       }

@@ -53,6 +53,29 @@ describe.each([
     expect((await checks.check(schema, [])).error?.kind).toBe("unusable");
   });
 
+  const draft07 = "http://json-schema.org/draft-07/schema#";
+  const count = { $ref: "#/definitions/n", definitions: { n: { type: "integer" } } };
+
+  test.each([
+    ['"emial" is unknown', { type: "integer", items: { format: "emial" } }],
+    ['ignores "maximum"', { $schema: draft07, ...count, maximum: 5 }],
+  ])("rejects a new schema in which %s, and still applies a stored one", async (why, schema) => {
+    const text = JSON.stringify(schema);
+    const values = [bytes("7"), bytes('"7"')];
+    expect((await checks.check(text, values)).value).toMatchObject([null, { path: "" }]);
+    expect((await checks.check(text, [])).error?.why).toContain(why);
+  });
+
+  test.each([
+    { format: "cuid", pattern: "^c" },
+    { format: "email" },
+    { format: "int64" },
+    { ...count, maximum: 5 },
+    { $schema: draft07, ...count, description: "a count", default: 1 },
+  ])("accepts the new schema %j", async (schema) => {
+    expect(await checks.check(JSON.stringify(schema), [])).toEqual({ ok: true, value: [] });
+  });
+
   test("accepts a schema with a property that is only required, and open-ended arrays", async () => {
     const schema = {
       required: ["size"],

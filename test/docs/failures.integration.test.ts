@@ -69,8 +69,11 @@ test("every example that a node denies fails or prints the error", async () => {
     isProgram: false,
   };
   // A provider reports a denial only when its timeout has passed.
-  const optionsOf = ({ code }: Example) =>
-    code.includes("KeyholdProvider") ? { requestTimeoutMs: 3_000 } : {};
+  // On a busy machine, any other call must not time out before its denial has arrived.
+  const optionsOf = ({ code }: Example) => {
+    if (code.includes("KeyholdProvider")) return { requestTimeoutMs: 3_000 };
+    return code.includes(".live(") ? {} : { requestTimeoutMs: 120_000 };
+  };
   const runs = startExamples(
     await Promise.all(
       [careless, ...examples].map(async (one) => ({

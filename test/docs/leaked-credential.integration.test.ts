@@ -89,7 +89,9 @@ test.skipIf(!hasJq).each([
     await run(steps.get("leak-leases"));
     expect(await owners()).toEqual(["admin"]);
     // If a poll was in flight, this error comes as the cause of an unknown outcome.
-    for (const wait of waits) expect((await wait).error?.detail).toContain("Send a valid token");
+    // The next poll of a valid JWT is told that its principal is gone.
+    const rejected = /Send a valid token|its principal \S+ does not exist/;
+    for (const wait of waits) expect((await wait).error?.detail).toMatch(rejected);
     const changes = await run(steps.get("leak-changes"));
     for (const key of ["changed", "flag", "removed"]) expect(changes).toContain(key);
     expect(changes).not.toContain("untouched");

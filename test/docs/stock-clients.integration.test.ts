@@ -4,8 +4,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { RotatingCaller } from "../cluster/rest.ts";
+import { startApi } from "../kit/api/harness.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { eventually, until } from "../kit/until.ts";
+import { certificateOf, lab, replaceable } from "../src/security/tls/lab.ts";
 import { startExampleNode } from "./example-node.ts";
 import { blocksOf, root } from "./pages.ts";
 import { Shell } from "./shell.ts";
@@ -132,4 +134,30 @@ describe.skipIf(!hasPython)("the Python worker", () => {
     await second.stop();
     expect((await call("GET", lock)).holders).toEqual([]);
   });
+});
+
+const hasSocketIo =
+  process.env["CI"] === "true" ||
+  spawnSync("/usr/bin/python3", ["-c", "import requests, socketio, websocket"]).status === 0;
+
+test.skipIf(!hasSocketIo)("Debian's python3-socketio opens a watch over TLS", async () => {
+  const credentials = replaceable(await certificateOf("n1"));
+  const api = await startApi({ tls: { credentials, certificates: "unasked" } });
+  onTestFinished(() => api.stop());
+  const shell = new Shell(api.url);
+  const ca = join(shell.directory, "ca.crt");
+  writeFileSync(ca, lab.cert);
+  const program = `
+import os, socketio, sys
+client = socketio.Client()
+client.connect(sys.argv[1], namespaces=["/watch"], socketio_path="/v1/socket.io", transports=["websocket"])
+watch = {"watchId": "w", "targets": [{"kind": "config", "prefix": "jobs/"}], "from": "now"}
+print("opened", client.call("watch:open", watch, namespace="/watch")["ok"], flush=True)
+os._exit(0)
+`;
+  const python = shell.start("/usr/bin/python3", ["-c", program, api.url], {
+    WEBSOCKET_CLIENT_CA_BUNDLE: ca,
+  });
+  await until(() => python.isClosed);
+  expect(python.output, python.errors).toBe("opened True\n");
 });

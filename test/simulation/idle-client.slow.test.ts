@@ -10,9 +10,10 @@ vi.mock("../../src/machine/limits.ts", async (real) => ({ ...(await real()), req
 
 const upTo = (length: number) => Array.from({ length }, (_, i) => i + 1);
 const writes = {
-  puts: (config, i) => config.put("k", i),
-  "puts of bytes": (config, i) => config.put("k", Buffer.from([i])),
-  "puts and prefix deletes": (config, i) => (i % 2 ? config.put("k", i) : config.deletePrefix("k")),
+  puts: (config, i) => config.put("k:", i),
+  "puts of bytes": (config, i) => config.put("k:", Buffer.from([i])),
+  "puts and prefix deletes": (config, i) =>
+    i % 2 ? config.put("k:", i) : config.deletePrefix("k:"),
   "wide transactions": (config, value) =>
     config.transact({ writes: upTo(9).map((n) => ({ key: `k/${n}`, value })) }),
 };
@@ -49,7 +50,7 @@ test("the retry of a remembered write gets its result, although its position is 
   const { storeId, appliedIndex: index } = service.position();
   const options = { caller: thisNode, since: { storeId, index }, timeoutMs: 3_000 };
   const put = (requestId, follows?) =>
-    world.resultOf(service.execute(make.put("k", "1"), { ...options, requestId, follows }));
+    world.resultOf(service.execute(make.put("k:", "1"), { ...options, requestId, follows }));
   await writeOthers(world, 30);
   await put("first");
   await put("second", ["first"]);

@@ -11,9 +11,14 @@ import { randomStreams } from "./world/random.ts";
 import { simApiLimits } from "./world/sim-api.ts";
 
 /** Three nodes. `near` is a follower, and `far` the leader. */
-async function start({ longPollMsMax = 60_000 } = {}) {
+async function start({ longPollMsMax = 60_000, versions = undefined } = {}) {
   const apiLimits = { ...simApiLimits, longPollMsMax: longPollMsMax };
-  const { cluster, runUntil } = scripted(3, 0, { tickMs: 100, electionTicks: 10, apiLimits });
+  const { cluster, runUntil } = scripted(3, 0, {
+    tickMs: 100,
+    electionTicks: 10,
+    apiLimits,
+    versions,
+  });
   const { scheduler, nodes } = cluster;
   const until = async (isDone, forMs = 20_000) => {
     scheduler.touched();
@@ -121,12 +126,11 @@ describe("a wait without short polls", () => {
 
   test.each([
     ["still queued", {}],
-    ["its limit passed meanwhile", { longPollMsMax: 1_000 }],
     ["granted the lock meanwhile", { isReleased: true }],
     ["granted a shared lock meanwhile", { isReleased: true, others: ["other"] }],
   ])("fails on a node that is cut off, which later withdraws it if %s", async (_, given) => {
-    const { isReleased = false, others = [], longPollMsMax } = given;
-    const { near, post, take, lock, untilQueued, cutOff, pass } = await start({ longPollMsMax });
+    const { isReleased = false, others = [] } = given;
+    const { near, post, take, lock, untilQueued, cutOff, pass } = await start();
     const limit = others.length + 1;
     for (const owner of others) await take({ owner, limit });
     const release = await take({ limit });
@@ -179,35 +183,33 @@ describe("a wait without short polls", () => {
     expect(lock()).toEqual(onlyFirst);
   });
 
-  test("of exactly a minute times out, and a longer one gets 202 after the minute", async () => {
-    const { near, post, take } = await start();
+  test("times out after all of its waitMs", async () => {
+    const { near, post, take, lock } = await start();
     await take();
-    const minute = post(near, acquire, { ...waiting, waitMs: 60_000 });
-    const longer = post(near, acquire, { ...waiting, waitMs: 120_000 });
-    expect(await minute(70_000)).toMatchObject({ status: 409, body: { code: "wait_timeout" } });
-    const { status, afterMs } = await longer();
-    expect([status, Math.round(afterMs / 1_000)]).toEqual([202, 60]);
-  });
-
-  test("fails and leaves the queue at a lower limit of the node, which it names", async () => {
-    const { near, post, take, lock } = await start({ longPollMsMax: 5_000 });
-    await take();
-    expect(await post(near, acquire, waiting)()).toMatchObject({
-      status: 409,
-      body: { code: "wait_timeout", detail: expect.stringContaining("KEYHOLD_LONG_POLL_MS_MAX") },
-    });
+    const answer = post(near, acquire, { ...waiting, waitMs: 120_000 });
+    const { status, body, afterMs } = await answer(130_000);
+    expect([status, body.code, Math.round(afterMs / 1_000)]).toEqual([409, "wait_timeout", 120]);
     expect(lock()).toEqual(onlyFirst);
   });
 
-  test("with untilDone stays open beyond every limit, at its first position", async () => {
+  test.each([
+    acquire,
+    `${acquire}?holdMs=60000`,
+    `${acquire}?untilDone=true`,
+    `${acquire}?untilDone=false`,
+    "/v1/elections/l/campaign",
+  ])("stays open beyond every limit, at its first position: %s", async (path) => {
     const { near, post, take, pass } = await start({ longPollMsMax: 5_000 });
     const release = await take();
-    const long = { ttlMs: 10_000, waitMs: 600_000 };
-    const answer = post(near, `${acquire}?untilDone=true`, long);
+    const answer = post(near, path, { ttlMs: 10_000, waitMs: 600_000 });
     await pass(130_000);
     await release();
     expect(await answer()).toMatchObject({ status: 200, body: { ticket: 2 } });
-    expect((await post(near, `${acquire}?untilDone=true&holdMs=5`, long)()).status).toBe(400);
+  });
+
+  test("cannot also ask for short polls", async () => {
+    const { near, post } = await start();
+    expect((await post(near, `${acquire}?untilDone=true&holdMs=5`, waiting)()).status).toBe(400);
   });
 });
 
@@ -232,29 +234,55 @@ describe("an arrival at a barrier without short polls", () => {
     const { status, body } = await answer();
     expect(status).toBe(504);
     const resumed = post(far, "/v1/barriers/b", { parties: 2, ticket: body.barrierTicket });
-    await post(far, "/v1/barriers/b", { parties: 2 })();
-    expect(await resumed()).toMatchObject({ status: 200, body: { position: 1 } });
+    await pass(500);
+    const last = await post(far, "/v1/barriers/b", { parties: 2 })();
+    expect([await resumed(), last]).toMatchObject(
+      [1, 2].map((position) => ({ status: 200, body: { round: 1, position } })),
+    );
   });
 
-  test("gets 202 after a minute, but not with untilDone", async () => {
-    const { near, post, pass } = await start();
-    const patient = post(near, "/v1/barriers/b?untilDone=true", { parties: 3 });
-    const { status, afterMs } = await post(near, "/v1/barriers/b", { parties: 3 })(70_000);
-    expect([status, Math.round(afterMs / 1_000)]).toEqual([202, 60]);
-    await pass(10_000);
-    await post(near, "/v1/barriers/b", { parties: 3 })();
-    expect((await patient()).status).toBe(200);
+  test("ends when its client disconnects, and the party behind it keeps waiting", async () => {
+    const { near, far, post, pass } = await start();
+    const arrive = async (node, init = {}) => {
+      const answer = post(node, "/v1/barriers/b", { parties: 3 }, init);
+      await pass(500);
+      return answer;
+    };
+    const gone = new AbortController();
+    await arrive(near, { signal: gone.signal });
+    const staying = await arrive(far);
+    gone.abort();
+    await pass(500);
+    const [again, last] = [await arrive(near), await arrive(far)];
+    expect([await staying(), await again(), await last()]).toMatchObject(
+      [1, 2, 3].map((position) => ({ status: 200, body: { round: 1, position } })),
+    );
   });
+
+  test("waits for longer than a minute", async () => {
+    const { near, post, pass } = await start();
+    const patient = post(near, "/v1/barriers/b", { parties: 2 });
+    await pass(70_000);
+    await post(near, "/v1/barriers/b", { parties: 2 })();
+    expect(await patient()).toMatchObject({ status: 200, body: { passed: true } });
+  });
+});
+
+test("no party leaves a barrier while a member runs the last release", async () => {
+  const { far, post } = await start({ versions: [14, 15, 15] });
+  const arrive = (more = {}) => post(far, "/v1/barriers/b?holdMs=0", { parties: 2, ...more })();
+  const { ticket } = (await arrive()).body;
+  // That release rejects a fourth number.
+  expect(ticket.split(".")).toHaveLength(3);
+  expect((await arrive({ ticket, leave: true })).body.code).toBe("invalid_request");
+  expect((await arrive()).body).toMatchObject({ passed: true, position: 2 });
+  expect((await arrive({ ticket })).body).toMatchObject({ passed: true, position: 1 });
 });
 
 describe("after an outage of the whole cluster", () => {
   const ttlMs = 10_000;
 
-  /** Three candidates. Returns how long none of them leads once the cluster has a leader again. */
-  async function leaderlessMs(seed: number, outageMs: number) {
-    const { cluster, until, pass, lock } = await start();
-    const { scheduler, nodes } = cluster;
-    const random = randomStreams(seed).halfBroken;
+  function networkOf(cluster, random): SdkNetwork {
     const options = {
       clockRates: [1],
       delayMsMean: 1,
@@ -263,8 +291,18 @@ describe("after an outage of the whole cluster", () => {
       lateMsMax: 0,
       socketMsMean: 1e9,
     };
+    const { scheduler } = cluster;
     const network = new SdkNetwork({ scheduler, random, options, cluster: () => cluster });
     network.endFaults();
+    return network;
+  }
+
+  /** Three candidates. Returns how long none of them leads once the cluster has a leader again. */
+  async function leaderlessMs(seed: number, outageMs: number) {
+    const { cluster, until, pass, lock } = await start();
+    const { scheduler, nodes } = cluster;
+    const random = randomStreams(seed).halfBroken;
+    const network = networkOf(cluster, random);
     const endpoints = nodes.map(({ id }) => addressOf(id).apiUrl);
     let leaders = 0;
     for (const [number, name] of ["ann", "bob", "cyd"].entries()) {
@@ -289,6 +327,41 @@ describe("after an outage of the whole cluster", () => {
     expect([leaders, lock().queueLength]).toEqual([1, 2]);
     return tookMs;
   }
+
+  test("acquires that were given up without a quorum are not executed", async () => {
+    const { cluster, near, until, pass } = await start();
+    const { scheduler, nodes } = cluster;
+    const random = randomStreams(1).halfBroken;
+    const machine = new SdkMachine(0, { scheduler, random, rate: 1 });
+    const endpoints = nodes.map(({ id }) => addressOf(id).apiUrl);
+    const network = networkOf(cluster, random);
+    const { client } = new SdkProcess(machine, { network, random, name: "ann", endpoints });
+    const revision = () => near.process.service.position().revision;
+    void client.config.put("k", 1);
+    await pass(1_000);
+    const before = revision();
+
+    for (const node of nodes) if (node !== near) node.crash({ downMs: 20_000 });
+    const codes = [];
+    for (let number = 0; number < 20; number++) {
+      const caller = new AbortController();
+      const acquiring = client.locks.acquire(`l${number}`, { signal: caller.signal });
+      void acquiring.then(({ error }) => codes.push(error?.code));
+      await pass(100);
+      caller.abort();
+    }
+    await pass(18_000);
+    expect(codes).toEqual(Array(20).fill("aborted"));
+
+    let isClean = false;
+    await until(() => cluster.leader() !== null);
+    void client.shutdown({ timeoutMs: 600_000 }).then(() => {
+      isClean = true;
+    });
+    await until(() => isClean, 60_000);
+    await pass(1_000);
+    expect(revision()).toBe(before);
+  });
 
   // The lease of the old leader must run out first. Its last renewal precedes the outage.
   test.each([

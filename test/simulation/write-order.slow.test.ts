@@ -32,11 +32,12 @@ async function start({ isWarm = true, voters = 1, options = {} } = {}) {
 
 const wide = (value: number) => upTo(9).map((n) => ({ key: `k/${n}`, value }));
 const writes = {
-  puts: (config, i) => config.put("k", i),
-  "puts of bytes": (config, i) => config.put("k", Buffer.from([i])),
-  "puts with their own request IDs": (config, i) => config.put("k", i, { requestId: `own-${i}` }),
-  "puts and additions": (config, i) => (i % 2 ? config.put("k", i) : config.add("k")),
-  "puts and prefix deletes": (config, i) => (i % 2 ? config.put("k", i) : config.deletePrefix("k")),
+  puts: (config, i) => config.put("k:", i),
+  "puts of bytes": (config, i) => config.put("k:", Buffer.from([i])),
+  "puts with their own request IDs": (config, i) => config.put("k:", i, { requestId: `own-${i}` }),
+  "puts and additions": (config, i) => (i % 2 ? config.put("k:", i) : config.add("k:")),
+  "puts and prefix deletes": (config, i) =>
+    i % 2 ? config.put("k:", i) : config.deletePrefix("k:"),
   "wide transactions": (config, i) => config.transact({ writes: wide(i) }),
 };
 
@@ -50,7 +51,7 @@ test.each(Object.keys(writes))("%s keep their order, and share round trips", asy
 
 test("a new client's puts share round trips too", async () => {
   const { config, burst } = await start({ isWarm: false });
-  const { values, roundTrips } = await burst(600, (i) => config.put("k", i));
+  const { values, roundTrips } = await burst(600, (i) => config.put("k:", i));
   expect(values.map(({ version }) => version)).toEqual(upTo(600));
   expect(roundTrips).toBeLessThan(10);
 });
@@ -59,7 +60,12 @@ test("a write is proposed only twice, however often the one that it follows fail
   const { cluster, resultOf, pass } = await start();
   const { service } = cluster.leader().process;
   const put = (requestId, more) =>
-    service.execute(make.put("k", "1"), { caller: thisNode, requestId, timeoutMs: 3_000, ...more });
+    service.execute(make.put("k:", "1"), {
+      caller: thisNode,
+      requestId,
+      timeoutMs: 3_000,
+      ...more,
+    });
   using propose = vi.spyOn(Driver.prototype, "propose");
   const second = put("second", { follows: ["first"] });
   for (const _ of upTo(10)) {
@@ -71,18 +77,18 @@ test("a write is proposed only twice, however often the one that it follows fail
 });
 
 const abortable = {
-  puts: (config, options) => upTo(20).map((i) => config.put("k", i, options)),
+  puts: (config, options) => upTo(20).map((i) => config.put("k:", i, options)),
   "puts of bytes": (config, options) =>
-    upTo(20).map((i) => config.put("k", Buffer.from([i]), options)),
-  "a prefix delete": (config, options) => [config.deletePrefix("k", options)],
+    upTo(20).map((i) => config.put("k:", Buffer.from([i]), options)),
+  "a prefix delete": (config, options) => [config.deletePrefix("k:", options)],
   "a patch": (config, options, revision) => [
-    config.patch("k", { a: 1 }, { ...options, expect: { revision } }),
+    config.patch("k:", { a: 1 }, { ...options, expect: { revision } }),
   ],
 };
 
 test.each(Object.keys(abortable))("a write does not pass %s aborted in flight", async (name) => {
   const { config, network, resultOf, pass } = await start({ options: { callsOver: "rest" } });
-  const { modRevision } = unwrap(await resultOf(config.put("k", {})));
+  const { modRevision } = unwrap(await resultOf(config.put("k:", {})));
   const task = new AbortController();
   network.delayMs = () => 200;
   const calls = abortable[name](config, { signal: task.signal }, modRevision);
@@ -91,30 +97,30 @@ test.each(Object.keys(abortable))("a write does not pass %s aborted in flight", 
   task.abort();
   for (const { error } of await resultOf(Promise.all(calls), 1)) expect(error.code).toBe("aborted");
 
-  const last = unwrap(await resultOf(config.put("k", "cancelled"), 1_000));
+  const last = unwrap(await resultOf(config.put("k:", "cancelled"), 1_000));
   await pass(1_000);
   expect(last.modRevision).toBeGreaterThan(modRevision + 1);
-  expect((await resultOf(config.get("k"))).value?.value).toBe("cancelled");
+  expect((await resultOf(config.get("k:"))).value?.value).toBe("cancelled");
 });
 
 test("a write does not pass a prefix rollback that was aborted after its plan", async () => {
   const { config, network, resultOf, pass } = await start({ options: { callsOver: "rest" } });
-  const { modRevision: toRevision } = unwrap(await resultOf(config.put("k", 1)));
-  await resultOf(config.put("k", 2));
+  const { modRevision: toRevision } = unwrap(await resultOf(config.put("k:", 1)));
+  await resultOf(config.put("k:", 2));
   const task = new AbortController();
   network.delayMs = () => 200;
-  void config.rollbackPrefix("k", { toRevision, signal: task.signal });
+  void config.rollbackPrefix("k:", { toRevision, signal: task.signal });
   await pass(500);
   network.delayMs = () => 1;
   task.abort();
-  expect(unwrap(await resultOf(config.put("k", "cancelled"))).version).toBe(4);
+  expect(unwrap(await resultOf(config.put("k:", "cancelled"))).version).toBe(4);
 });
 
 test("writes keep their order when a balancer spreads them over the nodes", async () => {
   const { network, machine, burst } = await start({ isWarm: false, voters: 3 });
   const world = { network, random: network.random, name: "b", endpoints: [balancerUrl] };
   const { config } = new SdkProcess(machine, world).client;
-  const { values } = await burst(60, (i) => config.put("k", Buffer.from([i])));
+  const { values } = await burst(60, (i) => config.put("k:", Buffer.from([i])));
   expect(values.map(({ version }) => version)).toEqual(upTo(60));
 });
 
@@ -130,7 +136,7 @@ test("the later writes do not pass one in the middle that the leader rejects", a
       release();
     });
   });
-  const { values } = await burst(60, (i) => config.put("k", i));
+  const { values } = await burst(60, (i) => config.put("k:", i));
   expect(proposals).toBeGreaterThan(61);
   expect(values.map(({ version }) => version)).toEqual(upTo(60));
 });
@@ -138,15 +144,15 @@ test("the later writes do not pass one in the middle that the leader rejects", a
 test("a write that is invalid or fails its condition has its own result, and stops no other", async () => {
   const { config, resultOf } = await start();
   const options = [{}, { expect: "absent" }, {}, { comment: "x".repeat(2_000) }, {}];
-  const results = await resultOf(Promise.all(options.map((one) => config.put("k", 1, one))));
+  const results = await resultOf(Promise.all(options.map((one) => config.put("k:", 1, one))));
   const outcomes = results.map(({ value, error }) => value?.version ?? error.code);
   expect(outcomes).toEqual([1, "revision_mismatch", 2, "invalid_request", 3]);
 });
 
 const malformed = {
-  "a long comment": (config) => config.put("k", 0, { comment: "x".repeat(2_000) }),
-  "a repeated key": (config) => config.transact({ writes: Array(2).fill({ key: "k", value: 0 }) }),
-  "a large value": (config) => config.put("k", Buffer.alloc(2 ** 20 + 1)),
+  "a long comment": (config) => config.put("k:", 0, { comment: "x".repeat(2_000) }),
+  "a repeated key": (config) => config.transact({ writes: Array(2).fill({ key: "k:", value: 0 }) }),
+  "a large value": (config) => config.put("k:", Buffer.alloc(2 ** 20 + 1)),
 };
 
 describe.each([
@@ -176,10 +182,10 @@ describe.each([
 
 test("writes that violate a schema delay no others", async () => {
   const { config, burst, resultOf } = await start();
-  unwrap(await resultOf(config.schemas.set("k", { type: "number" })));
+  unwrap(await resultOf(config.schemas.set("k:", { type: "number" })));
   const { values, roundTrips } = await burst(30, (i) => {
-    void config.put("k", "text");
-    return config.put("k", i);
+    void config.put("k:", "text");
+    return config.put("k:", i);
   });
   expect(values.map(({ version }) => version)).toEqual(upTo(30));
   expect(roundTrips).toBeLessThan(5);
@@ -187,10 +193,10 @@ test("writes that violate a schema delay no others", async () => {
 
 test("an addition under a schema does not block one that it follows, and that arrives later", async () => {
   const { config, cluster, resultOf, pass } = await start();
-  unwrap(await resultOf(config.schemas.set("k", { type: "number" })));
+  unwrap(await resultOf(config.schemas.set("k:", { type: "number" })));
   const { service } = cluster.leader().process;
   const add = (requestId, follows?) =>
-    service.execute(make.add("k", 1), { caller: thisNode, requestId, follows, timeoutMs: 3_000 });
+    service.execute(make.add("k:", 1), { caller: thisNode, requestId, follows, timeoutMs: 3_000 });
   const second = add("second", ["first"]);
   await pass(roundTripMs);
   const results = await resultOf(Promise.all([add("first"), second]));
@@ -200,14 +206,14 @@ test("an addition under a schema does not block one that it follows, and that ar
 test("more writes than the retry budget keep their order through a crash of every node", async () => {
   const { config, burst, cluster } = await start({ voters: 3 });
   for (const node of cluster.nodes) cluster.scheduler.after(12, () => node.crash({ downMs: 500 }));
-  const { values } = await burst(500, (i) => config.put("k", i));
+  const { values } = await burst(500, (i) => config.put("k:", i));
   expect(values.map(({ version }) => version)).toEqual(upTo(500));
 });
 
 test("the conflicts of concurrent updates do not hold up their retries", async () => {
   const { config, pass } = await start();
   let done = 0;
-  const update = () => config.update("k", (entry) => (entry?.value ?? 0) + 1);
+  const update = () => config.update("k:", (entry) => (entry?.value ?? 0) + 1);
   for (const _ of upTo(100)) void update().then(({ ok }) => ok && done++);
   await pass(50 * roundTripMs);
   expect(done).toBeGreaterThan(10);
@@ -215,9 +221,9 @@ test("the conflicts of concurrent updates do not hold up their retries", async (
 
 test("a hold is renewed while its release waits for the writes that it guards", async () => {
   const { config, locks, resultOf } = await start();
-  await resultOf(config.put("k", {}));
+  await resultOf(config.put("k:", {}));
   // Each patch takes two round trips, so together they outlast the TTL.
-  const patch = (guard) => upTo(40).map((i) => config.patch("k", { i }, { guard }));
+  const patch = (guard) => upTo(40).map((i) => config.patch("k:", { i }, { guard }));
   const patches = unwrap(await resultOf(locks.using("l", { ttlMs: 1_000 }, patch)));
   expect((await resultOf(Promise.all(patches))).filter(({ ok }) => !ok)).toEqual([]);
 });
@@ -232,7 +238,7 @@ test("a release waits for a guarded update, unless the update's function awaits 
       if (isInside) await guard.release();
       return 1;
     };
-    const updated = config.update("k", compute, { guard });
+    const updated = config.update("k:", compute, { guard });
     await pass(2 * roundTripMs);
     const results = await resultOf(Promise.all([updated, guard.release()]), 1_000);
     outcomes.push(results.map(({ error }) => error?.code ?? "ok"));
@@ -246,16 +252,16 @@ test("a release waits for a guarded update, unless the update's function awaits 
 test("an update whose function hangs keeps a released lock only until its timeout", async () => {
   const { config, locks, resultOf } = await start();
   const guard = unwrap(await resultOf(locks.acquire("l", { ttlMs: 1_000 })));
-  void config.update("k", () => new Promise(() => {}), { guard, timeoutMs: 2_000 });
+  void config.update("k:", () => new Promise(() => {}), { guard, timeoutMs: 2_000 });
   expect((await resultOf(guard.release(), 3_000)).ok).toBe(true);
 });
 
 test("a backlog of writes is reported as the client's", async () => {
   const { config, resultOf } = await start();
-  await resultOf(config.put("k", {}));
-  for (const i of upTo(20)) void config.patch("k", { i });
+  await resultOf(config.put("k:", {}));
+  for (const i of upTo(20)) void config.patch("k:", { i });
   const late = { timeoutMs: 300 };
-  const calls = [config.put("k", 1, late), config.update("k", () => 1, late)];
+  const calls = [config.put("k:", 1, late), config.update("k:", () => 1, late)];
   for (const { error } of await resultOf(Promise.all(calls)))
     expect(error).toMatchObject({ code: "overloaded", title: "Client has a backlog" });
 });

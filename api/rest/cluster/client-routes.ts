@@ -93,7 +93,8 @@ async function listClients(
     storeId,
     node: nodeId,
     revision,
-    items,
+    items: items.filter(({ departure }) => departure === undefined),
+    departed: items.filter(({ departure }) => departure !== undefined),
     cursor: end && encodeCursor("listClients", { after: end, revision: toRevision(revision) }),
     missing: answers.flatMap((answer) => (answer.ok ? [] : [answer.error])),
   });
@@ -119,8 +120,11 @@ function merged(parts: readonly Part[], limit: number): Part {
     .flatMap(({ items }) => items.map((row) => ({ row, position: positionOf(row) })))
     .filter(({ position }) => firstEnd === null || position <= firstEnd)
     .sort(byPosition);
-  const end = rows.length > limit ? (rows[limit - 1]?.position ?? null) : firstEnd;
-  return { items: rows.slice(0, limit).map(({ row }) => row), end };
+  // Departed clients do not count, so that they cannot push a connected one off the only page.
+  const excess = rows.filter(({ row }) => row.departure === undefined)[limit];
+  const kept = excess === undefined ? rows : rows.slice(0, rows.indexOf(excess));
+  const end = excess === undefined ? firstEnd : (kept.at(-1)?.position ?? null);
+  return { items: kept.map(({ row }) => row), end };
 }
 
 async function listOwn(listing: Listing, context: WatchContext): Promise<Part> {
@@ -129,7 +133,7 @@ async function listOwn(listing: Listing, context: WatchContext): Promise<Part> {
   const { nodeId } = service.position();
   const selected: { readonly listed: ListedConnection; readonly position: string }[] = [];
   const reports: WatchReports[] = [];
-  for (const listed of [...connected.all]) {
+  for (const listed of [...connected.all, ...connected.departed]) {
     if (!ports.scheduler.hasTime()) await ports.scheduler.yield("request");
     const position = positionOf(namesOf(listed, nodeId));
     if (position <= after) continue;
@@ -140,16 +144,21 @@ async function listOwn(listing: Listing, context: WatchContext): Promise<Part> {
   await askForReports(reports, listing, context);
 
   const items: Row[] = [];
+  let count = 0;
   let bytes = 0;
   let last = after;
-  for (const { listed, position } of selected.sort(byPosition)) {
-    if (items.length === limit || bytes > pageBytesMax) return { items, end: last };
+  // A client may have left while it was asked, and must then be listed as departed.
+  const departed = new Map(connected.departed.map((listed) => [listed.number, listed]));
+  for (const { listed: found, position } of selected.sort(byPosition)) {
+    const isFull = count === limit && found.departure === undefined;
+    if (isFull || bytes > pageBytesMax) return { items, end: last };
     if (!ports.scheduler.hasTime()) await ports.scheduler.yield("request");
     last = position;
-    const hasWatch = listed.connection.watches().some(viewer.selects);
-    if (!connected.all.has(listed) || !(hasWatch || viewer.seesAll)) continue;
+    const listed = connected.all.has(found) ? found : departed.get(found.number);
+    if (!listed || !(viewer.seesAll || listed.connection.watches().some(viewer.selects))) continue;
     const row = viewer.rowOf(listed, nodeId, revision);
     items.push(row);
+    if (row.departure === undefined) count += 1;
     bytes += Buffer.byteLength(JSON.stringify(row)) + 1;
   }
   return { items, end: null };
@@ -219,7 +228,8 @@ async function listMember(
   if (!page.ok || page.value.node !== node || page.value.storeId !== storeId) return unreachable;
   const cursor = decodeCursor("listClients", page.value.cursor ?? undefined);
   if (!cursor.ok) return unreachable;
-  const items = page.value.items.flatMap((row) => listing.viewer.narrow(row));
+  const rows = [...page.value.items, ...(page.value.departed ?? [])];
+  const items = rows.flatMap((row) => listing.viewer.narrow(row));
   return ok({ items, end: cursor.value?.after ?? null });
 }
 

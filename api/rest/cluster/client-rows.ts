@@ -24,6 +24,8 @@ export class Viewer {
   readonly #readable: readonly Scope[];
   /** The readable keys in the filter. */
   readonly #selected: readonly Scope[];
+  /** A caller that names a prefix asks about whole live configs, of which it may be one layer. */
+  readonly #coversWholeWatches: boolean;
   readonly #readsIdentities: boolean;
   /** Whether it also sees the clients that watch no selected key. */
   readonly seesAll: boolean;
@@ -42,6 +44,7 @@ export class Viewer {
     const scopes = readable(permissions, { kind: "config", prefix: "" });
     this.#readable = scopes.ok ? scopes.value : [];
     this.#selected = filter === null ? this.#readable : intersection(this.#readable, [filter]);
+    this.#coversWholeWatches = filter !== null && "prefix" in filter;
     this.#readsIdentities = covers(permissions, { kind: "identity", verb: "read", prefix: "" });
     this.seesAll = filter === null && this.#readsIdentities;
   }
@@ -61,8 +64,11 @@ export class Viewer {
     // The rejection of a watch that is behind may have been fixed by a change that is on its way.
     const arrived = reports.filter((one) => one.revision >= revision);
     const lacking = arrived.map((one) => one.lackingAt(revision));
-    const rejected = this.#visible(lacking.flatMap((one) => one.rejected));
-    const isIncomplete = lacking.some((one) => one.isIncomplete);
+    const all = lacking.flatMap((one) => one.rejected);
+    const rejected = this.#visible(all);
+    const hasHidden =
+      this.#coversWholeWatches && all.some((one) => this.#visible([one]).length === 0);
+    const isIncomplete = hasHidden || lacking.some((one) => one.isIncomplete);
     const isUnknown = reports.length === 0 || reports.some((one) => one.isUncertain);
     const caughtUp = isUnknown ? "unknown" : "current";
     const progress = arrived.length < reports.length ? "behind" : caughtUp;
@@ -75,6 +81,8 @@ export class Viewer {
       node,
       transport,
       connectedAtMs: listed.connectedAtMs,
+      startedAtMs: Math.max(0, listed.connectedAtMs - (introduction.ageMs ?? 0)),
+      ...(listed.departure && { departure: listed.departure }),
       state,
       revision: reports.length === 0 ? null : Math.min(...reports.map((one) => one.revision)),
       ...(isIncomplete && { incomplete: true }),
@@ -125,8 +133,8 @@ export class Viewer {
   }
 
   /**
-   * The rejections that concern a selected key, once for each key. If the caller may read only a key
-   * that the rejected value refers to, that key stands for it.
+   * The rejections that the caller has asked about, once for each key. If the caller may read only a
+   * key that the rejected value refers to, that key stands for it.
    */
   #visible(rejections: readonly Rejection[]): readonly Rejection[] {
     const isReadable = (exact: string) => intersection(this.#readable, [{ exact }]).length > 0;
@@ -135,7 +143,7 @@ export class Viewer {
       const { key, fallback } = rejection;
       const selected = all.filter(isSelected);
       if (!isReadable(key)) return selected.map((reference) => ({ key: reference, fallback }));
-      if (!isSelected(key) && selected.length === 0) return [];
+      if (!this.#coversWholeWatches && !isSelected(key) && selected.length === 0) return [];
       const references = all.filter(isReadable);
       return [{ ...rejection, ...(references.length > 0 && { references }) }];
     });

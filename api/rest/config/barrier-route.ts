@@ -1,14 +1,23 @@
 // A barrier is a counter. An arrival increments it, and long-polls until its round is complete.
+//
+// A party that stops waiting sets the counter back to the start of its round, because it would count
+// twice if it came again. The parties that still wait find that in the key's history, and arrive
+// again. Subtracting only one would give two parties the same position.
 import { at } from "../../../src/base/assert.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   arrivalAt,
+  barrierLeavingSinceVersion,
   type Change,
-  hasReached,
+  type ConfigRecord,
+  countOf,
+  departureFrom,
+  foreignCountIn,
   roundOf,
+  toRevision,
   waitMsMax,
 } from "../../../src/service/service.ts";
-import type { Problem } from "../../contract/problem.ts";
+import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import {
   fail,
   json,
@@ -16,107 +25,250 @@ import {
   readOptionsOf,
   writeOptionsOf,
 } from "../../operations/handler.ts";
-import { fullPollMs, longPollOf } from "../../operations/long-poll.ts";
+import { longPollOf } from "../../operations/long-poll.ts";
 import type { Exchange, Router } from "../router.ts";
 import { readEntry } from "./config-routes.ts";
 import { awaitChange, type WaitContext } from "./key-wait.ts";
 
 /**
  * The counter after an arrival. The client keeps this as its ticket, so the cluster does not track
- * who is waiting.
+ * who is waiting. `version` is missing while some nodes cannot read it.
  */
 type Arrival = {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly value: number;
+  readonly version: number | undefined;
 };
 
+/** `voided`: the round has started again without this arrival. */
+type Progress = "passed" | "waiting" | "voided";
+
+type Outcome = RouteResult<"arriveAtBarrier">;
+
+const accessErrors: readonly string[] = ["unauthenticated", "permission_denied"];
+
 export function bindBarrierRoute(router: Router, context: WaitContext): void {
-  router.bind("arriveAtBarrier", (exchange) => arrive(exchange, context));
+  router.bind("arriveAtBarrier", (exchange) => new Party(exchange, context).respond());
 }
 
-async function arrive(
-  exchange: Exchange<"arriveAtBarrier">,
-  context: WaitContext,
-): Promise<RouteResult<"arriveAtBarrier">> {
-  const [{ key }, { parties, ticket }] = [exchange.path, exchange.body];
-  const poll = longPollOf(exchange.query, context.limits);
-  if (!poll.ok) return poll;
-  const holdMs = poll.value.kind === "untilDone" ? waitMsMax : poll.value.holdMs;
-  const arrived =
-    ticket === undefined
-      ? await context.service.execute<"configAdd">(arrivalAt(key), writeOptionsOf(exchange))
-      : ok(parseTicket(ticket));
-  if (!arrived.ok) return fail(arrived.error, context);
-  const { createRevision, modRevision, value } = arrived.value;
-  const { round, position, goal } = roundOf({ count: value, parties });
-  const isLast = ticket === undefined && position === parties;
-  const outcome = isLast
-    ? ok("passed")
-    : await awaitCount({ ...arrived.value, goal, holdMs }, exchange, context);
-  // A committed arrival must not be reported as rejected. The client gets a ticket to poll again
-  // instead.
-  if (!outcome.ok && (ticket !== undefined || outcome.error.code === "key_not_found"))
-    return outcome;
-  const end = outcome.ok ? outcome.value : "interrupted";
-  const passed = end === "passed";
-  const barrierTicket = `${createRevision}.${modRevision}.${value}`;
-  if (passed || poll.value.kind === "short" || (end === "timedOut" && holdMs === fullPollMs))
-    return json(
-      { key, passed, round, position, ticket: barrierTicket },
-      { status: passed ? 200 : 202 },
+/** One request of a party. */
+class Party {
+  readonly #exchange: Exchange<"arriveAtBarrier">;
+  readonly #context: WaitContext;
+  readonly #key: string;
+
+  constructor(exchange: Exchange<"arriveAtBarrier">, context: WaitContext) {
+    this.#exchange = exchange;
+    this.#context = context;
+    this.#key = exchange.path.key;
+  }
+
+  async respond(): Promise<Outcome> {
+    const { body, query, response } = this.#exchange;
+    const { limits, ports } = this.#context;
+    const poll = longPollOf(query, limits);
+    if (!poll.ok) return poll;
+    if (body.leave === true) return this.#respondToLeave();
+
+    const mismatch = body.ticket === undefined ? await this.#checkParties() : undefined;
+    if (mismatch !== undefined) return err(mismatch);
+
+    const isShort = poll.value.kind === "short";
+    const endsAtMs =
+      ports.clock.monotonicMs() + (poll.value.kind === "short" ? poll.value.holdMs : waitMsMax);
+    let arrived = body.ticket === undefined ? await this.#arrive() : ok(parseTicket(body.ticket));
+    for (let isNew = body.ticket === undefined; arrived.ok; isNew = true) {
+      const arrival = arrived.value;
+      if (isNew && arrival.value === this.#roundOf(arrival).goal) return this.#json(arrival, true);
+      const holdMs = Math.max(0, Math.ceil(endsAtMs - ports.clock.monotonicMs()));
+      const progress = await this.#await(arrival, holdMs);
+      if (progress.ok && progress.value === "passed") return this.#json(arrival, true);
+      if (progress.ok && progress.value === "voided" && !response.destroyed) {
+        arrived = await this.#arrive(arrival);
+        continue;
+      }
+
+      // Only a client that polls is expected back with its ticket.
+      if (response.destroyed || !isShort) await this.#leave(arrival);
+      // A committed arrival must not be reported as rejected. The client gets its ticket instead.
+      if (!progress.ok && (!isNew || progress.error.code === "key_not_found")) return progress;
+      return isShort ? this.#json(arrival, false, 202) : err(interrupted(ticketOf(arrival)));
+    }
+    return arrived;
+  }
+
+  /** Any other count in the key, such as rounds of another size, would count toward this round. */
+  async #checkParties(): Promise<Problem | undefined> {
+    let foreign: string | undefined;
+    // The local state is enough to find no fault, but it may lack the deletion of the key.
+    for (const consistency of ["stale", "linearizable"] as const) {
+      const found = await this.#read(consistency);
+      // It may also lack a new token or role, which the write checks again.
+      if (!found.ok) return accessErrors.includes(found.error.code) ? undefined : found.error;
+      foreign = found.value && foreignCountIn(found.value, this.#exchange.body.parties);
+      if (foreign === undefined) return undefined;
+    }
+    return invalidRequest(
+      `The key of this barrier holds ${foreign}. Use another key, or delete this one first.`,
+      "body/parties",
     );
-  return err({
+  }
+
+  async #respondToLeave(): Promise<Outcome> {
+    const { ticket } = this.#exchange.body;
+    if (ticket === undefined)
+      return err(invalidRequest("A party needs its ticket to leave.", "body/ticket"));
+    // Not `upgrade_in_progress`, which clients retry until their deadline.
+    if (!this.#canLeave())
+      return err(
+        invalidRequest("A party cannot leave until every member is upgraded.", "body/leave"),
+      );
+
+    const arrival = parseTicket(ticket);
+    const left = await this.#leave(arrival);
+    if (!left.ok) return left;
+    const progress = left.value ? ok("voided") : await this.#await(arrival, 0);
+    if (!progress.ok) return progress;
+    return progress.value === "waiting"
+      ? err(interrupted(ticket))
+      : this.#json(arrival, progress.value === "passed");
+  }
+
+  /** A replacement is named after the arrival that it replaces, so every retry finds the same one. */
+  async #arrive(voided?: Arrival): Promise<Result<Arrival, Problem>> {
+    const options = writeOptionsOf(this.#exchange);
+    const execute = (recordsParties: boolean) =>
+      this.#context.service.execute<"configAdd">(
+        arrivalAt(this.#key, recordsParties ? this.#exchange.body.parties : undefined),
+        voided === undefined
+          ? options
+          : { ...options, requestId: `barrier-${voided.modRevision}`, since: null },
+      );
+    // A retry on a node of an earlier release must be the same command. If the cluster version has
+    // risen between two attempts, the other form returns the remembered result.
+    const recordsParties = this.#canLeave();
+    let arrived = await execute(recordsParties);
+    if (!arrived.ok && arrived.error.kind === "requestMismatch")
+      arrived = await execute(!recordsParties);
+    if (!arrived.ok) return fail(arrived.error, this.#context);
+    return ok({ ...arrived.value, version: this.#canLeave() ? arrived.value.version : undefined });
+  }
+
+  /** Starts the arrival's round again. Returns false if it was completed or restarted before. */
+  async #leave(arrival: Arrival): Promise<Result<boolean, Problem>> {
+    if (!this.#canLeave()) return ok(false);
+    const { caller, timeoutMs } = this.#exchange;
+    const { goal } = this.#roundOf(arrival);
+    const { parties } = this.#exchange.body;
+    const start = goal - parties;
+    // The first try needs no read, so it gets ahead of the same party's next arrival.
+    for (let { value: count, modRevision } = arrival; count < goal; ) {
+      const left = await this.#context.service.execute<"configAdd">(
+        departureFrom(this.#key, { by: start - count, revision: toRevision(modRevision), parties }),
+        { caller, requestId: null, timeoutMs },
+      );
+      if (left.ok) return ok(true);
+      if (left.error.kind !== "revisionMismatch") return fail(left.error, this.#context);
+
+      const found = await this.#read();
+      if (!found.ok) return found;
+      if (found.value === undefined || !this.#hasOnlyGrown(found.value, arrival)) break;
+      [count, modRevision] = [countOf(found.value) ?? goal, found.value.modRevision];
+    }
+    return ok(false);
+  }
+
+  /** Waits for the round to end. Fails with `key_not_found` if the counter is deleted first. */
+  async #await(arrival: Arrival, holdMs: number): Promise<Result<Progress, Problem>> {
+    const { service } = this.#context;
+    const { goal } = this.#roundOf(arrival);
+    const { modRevision } = arrival;
+    const reset = () => fail({ kind: "keyNotFound" }, this.#context);
+    const progressAt = (record: ConfigRecord): Progress => {
+      const count = countOf(record) ?? 0;
+      if (count >= goal) return "passed";
+      return count < arrival.value ? "voided" : "waiting";
+    };
+
+    const current = service.position().revision;
+    const found = await this.#read();
+    if (!found.ok) return found;
+    if (modRevision > service.position().revision) return reset();
+    const record = found.value;
+    const hasOnlyGrown = record !== undefined && this.#hasOnlyGrown(record, arrival);
+    if (hasOnlyGrown && progressAt(record) === "passed") return ok("passed");
+
+    // After any other change, the history shows whether the round was completed first.
+    const wait = hasOnlyGrown
+      ? { after: Math.max(current, modRevision), waitMs: holdMs }
+      : { after: modRevision - 1, waitMs: Math.max(holdMs, this.#exchange.timeoutMs) };
+    const isAwaited = (change: Change) =>
+      change.kind !== "configPut" || progressAt(change.record) !== "waiting";
+    const changed = await awaitChange(
+      { key: this.#key, isAwaited, whileCurrent: true, ...wait },
+      this.#exchange,
+      this.#context,
+    );
+    if (!changed.ok && changed.error.code === "no_leader") return changed;
+    if (!changed.ok)
+      return !hasOnlyGrown && changed.error.code === "compacted" ? reset() : ok("waiting");
+    if (changed.value === null) return ok("waiting");
+    return changed.value.kind === "configPut" ? ok(progressAt(changed.value.record)) : reset();
+  }
+
+  /** Whether every write since `arrival` has added one, as an arrival does. */
+  #hasOnlyGrown(record: ConfigRecord, arrival: Arrival): boolean {
+    if (record.createRevision !== arrival.createRevision) return false;
+    if (arrival.version === undefined && !this.#canLeave()) return true;
+    const { value, version = value } = arrival;
+    return countOf(record) === value + (record.version - version);
+  }
+
+  /** It also reads for a client that has disconnected, whose party must still leave. */
+  async #read(
+    consistency: "stale" | "linearizable" = "linearizable",
+  ): Promise<Result<ConfigRecord | undefined, Problem>> {
+    const found = await readEntry(
+      { key: this.#key, revision: undefined },
+      { ...readOptionsOf({ ...this.#exchange, query: { consistency } }), isWanted: () => true },
+      this.#context,
+    );
+    if (found.ok) return ok(found.value.record);
+    return found.error.code === "key_not_found" ? ok(undefined) : found;
+  }
+
+  /** A node of an earlier release would let its parties pass with arrivals that are void. */
+  #canLeave(): boolean {
+    return this.#context.service.status().clusterVersion >= barrierLeavingSinceVersion;
+  }
+
+  #roundOf({ value }: Arrival): ReturnType<typeof roundOf> {
+    return roundOf({ count: value, parties: this.#exchange.body.parties });
+  }
+
+  #json(arrival: Arrival, passed: boolean, status: 200 | 202 = 200): Outcome {
+    const { round, position } = this.#roundOf(arrival);
+    return json({ key: this.#key, passed, round, position, ticket: ticketOf(arrival) }, { status });
+  }
+}
+
+function interrupted(barrierTicket: string): Problem {
+  return {
     code: "outcome_unknown",
-    detail: `The arrival counts, but this node cannot wait any longer for the other parties. To keep waiting, send the request again with "ticket": "${barrierTicket}".`,
+    detail: `This node cannot wait any longer for the other parties, and the arrival may still count. To keep waiting, send the request again with "ticket": "${barrierTicket}".`,
     extensions: { barrierTicket },
-  });
+  };
+}
+
+function ticketOf({ createRevision, modRevision, value, version }: Arrival): string {
+  return `${createRevision}.${modRevision}.${value}${version === undefined ? "" : `.${version}`}`;
 }
 
 function parseTicket(ticket: string): Arrival {
   const numbers = ticket
     .split(".")
     .map((text) => Math.min(Number(text), Number.MAX_SAFE_INTEGER - 1));
-  return { createRevision: at(numbers, 0), modRevision: at(numbers, 1), value: at(numbers, 2) };
-}
-
-/** Waits for the counter to reach the goal. Fails with `key_not_found` if it is deleted first. */
-async function awaitCount(
-  {
-    goal,
-    holdMs,
-    createRevision,
-    modRevision,
-  }: Arrival & { readonly goal: number; readonly holdMs: number },
-  exchange: Exchange<"arriveAtBarrier">,
-  context: WaitContext,
-): Promise<Result<"passed" | "timedOut" | "interrupted", Problem>> {
-  const { key } = exchange.path;
-  const reset = () => fail({ kind: "keyNotFound" }, context);
-  const current = context.service.position().revision;
-  const found = await readEntry(
-    { key, revision: undefined },
-    readOptionsOf({ ...exchange, query: {} }),
-    context,
-  );
-  if (!found.ok && found.error.code !== "key_not_found") return found;
-  if (modRevision > context.service.position().revision) return reset();
-  const isSame = found.ok && found.value.record.createRevision === createRevision;
-  if (isSame && hasReached(found.value.record, goal)) return ok("passed");
-  const isAwaited = (change: Change) =>
-    change.kind !== "configPut" || hasReached(change.record, goal);
-  // If the counter has been deleted since, its history shows whether the round was completed first.
-  const wait = isSame
-    ? { after: Math.max(current, modRevision), waitMs: holdMs }
-    : { after: modRevision - 1, waitMs: exchange.timeoutMs };
-  const changed = await awaitChange(
-    { key, isAwaited, whileCurrent: true, ...wait },
-    exchange,
-    context,
-  );
-  if (!changed.ok && changed.error.code === "no_leader") return changed;
-  if (!changed.ok)
-    return !isSame && changed.error.code === "compacted" ? reset() : ok("interrupted");
-  if (changed.value === null) return ok(isSame && !context.closing() ? "timedOut" : "interrupted");
-  return changed.value.kind === "configPut" ? ok("passed") : reset();
+  const [createRevision, modRevision, value] = [at(numbers, 0), at(numbers, 1), at(numbers, 2)];
+  return { createRevision, modRevision, value, version: numbers[3] };
 }

@@ -392,8 +392,9 @@ async function listConfig(
     next === null
       ? null
       : encodeCursor("config", { after: skipFolder(next, folders.at(-1)), revision });
+  const narrowed = page.value.narrowed && ({ narrowed: true } as const);
   return splicedJson(
-    { items: () => `[${itemsJson}]`, ...prefixes, cursor: after, revision },
+    { items: () => `[${itemsJson}]`, ...prefixes, ...narrowed, cursor: after, revision },
     { headers: readHeaders(options, context) },
   );
 }

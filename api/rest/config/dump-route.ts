@@ -23,12 +23,8 @@ async function dump(
   // Any read waits until this node satisfies the requested consistency.
   const confirmed = await service.read({ kind: "self" }, options);
   if (!confirmed.ok) return fail(confirmed.error, context);
-  const visible = await service.visibleTargets(
-    [{ kind: "config", prefix: exchange.query.prefix ?? "" }],
-    options,
-  );
-  if (!visible.ok) return fail(visible.error, context);
-  const opened = service.openSnapshot(visible.value, exchange);
+  const prefix = exchange.query.prefix ?? "";
+  const opened = service.openSnapshot([{ kind: "config", prefix }], exchange);
   if (!opened.ok) return fail(opened.error, context);
   exchange.response.readRevision = opened.value.revision;
   const headers = ["Content-Type", "application/x-ndjson", ...readHeaders(options, context)];

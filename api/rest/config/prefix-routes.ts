@@ -1,4 +1,5 @@
-import { err, ok } from "../../../src/base/result.ts";
+import { endsWithSeparator } from "../../../openapi/client/config/separator.ts";
+import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   executePrefixDelete,
   type LastParts,
@@ -64,6 +65,18 @@ function historyAtRisk({ used, limit }: { used: number; limit: number }): Proble
   });
 }
 
+/** Rejects a prefix that would also select the keys of its neighbours. */
+function boundedPrefix(prefix: string, field: string): Result<string, Problem> {
+  const valid = keyOf(prefix, field);
+  if (!valid.ok || endsWithSeparator(prefix)) return valid;
+  return err(
+    invalidRequest(
+      `Nothing was changed, because the prefix ${JSON.stringify(prefix)} does not end with a separator. End it with one, such as / or :, so that it cannot match other names. For example, previews/4 also matches previews/42/url.`,
+      field,
+    ),
+  );
+}
+
 export function bindPrefixRoutes(router: Router, context: RouteContext): void {
   const lastParts: LastParts = new Map();
   const limitedDelete = limitConcurrency(
@@ -93,7 +106,7 @@ async function rollback(
   if (body.cursor !== undefined && body.inParts !== true) return err(cursorWithoutParts);
   const after = body.cursor === undefined ? ok(null) : keyOf(body.cursor, "body/cursor");
   if (!after.ok) return after;
-  const validPrefix = prefix === "" ? ok(prefix) : keyOf(prefix, "body/prefix");
+  const validPrefix = prefix === "" ? ok(prefix) : boundedPrefix(prefix, "body/prefix");
   if (!validPrefix.ok) return validPrefix;
   const call = compoundCallOf(exchange, context);
   const target =
@@ -137,7 +150,7 @@ async function deletePrefix(
 ): Promise<RouteResult<"deletePrefix">> {
   const { query } = exchange;
   const { prefix, unchangedSince } = query;
-  const named = keyOf(prefix, "query/prefix");
+  const named = boundedPrefix(prefix, "query/prefix");
   if (!named.ok) return named;
   const guard = guardOf(query);
   if (!guard.ok) return guard;

@@ -114,7 +114,7 @@ type Snapshot = { readonly items: readonly ConfigItem[]; readonly revision: numb
 
 const keysMax = 10_000;
 
-/** Reads every key under a prefix at one revision, by default the latest. */
+/** Reads every key under a prefix at one revision, by default the latest, or fails. */
 export async function readPrefix(
   prefix: string,
   revision?: number,
@@ -122,7 +122,7 @@ export async function readPrefix(
   const items: ConfigItem[] = [];
   let next: { readonly revision?: number; readonly cursor?: string } = revision ? { revision } : {};
   for (;;) {
-    const page = await client.config.list({ prefix, limit: 1_000, ...next });
+    const page = await client.config.list({ prefix, limit: 1_000, whole: true, ...next });
     if (!page.ok) return err(`Cannot list ${prefix || "the keys"}: ${page.error.detail}`);
     items.push(...page.value.items);
     if (items.length > keysMax)

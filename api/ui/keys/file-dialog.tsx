@@ -249,6 +249,7 @@ export async function download(
   if (!storeId.ok) return err(`Cannot read the store id: ${storeId.error.detail}`);
   if (!read.ok) return read;
   const { items, revision } = read.value;
+  if (items.length === 0 && prefix !== "") return err(`There are no keys under ${prefix}.`);
   // A key on a lease belongs to the process that renews the lease.
   const lasting = items.filter(({ leaseId }) => leaseId === null);
   const text = revisionedExport({ storeId: storeId.value, revision, prefix }, lasting, format);

@@ -12,6 +12,8 @@ export type Cleanup = {
   readonly what: string;
   /** Resolves with its failure, if it has one. All of its calls together have `leftMs`. */
   readonly attempt: (leftMs: () => number) => Promise<Failure | undefined>;
+  /** Whether its request may never have been executed, so that there may be nothing to clean up. */
+  readonly isSpeculative?: boolean;
   /** Called when it has to wait, because an attempt has failed. */
   readonly onDelayed?: () => void;
 };
@@ -30,6 +32,11 @@ export const cleanupMsMax = 2_000;
 const attemptMsMax = 5_000;
 /** Further cleanups are given up. Each blocks its lock for at most two TTLs. */
 const pendingMax = 10_000;
+/**
+ * The limit for speculative cleanups while attempts fail. An outage adds one for every acquire, but
+ * only those from its start can have been executed.
+ */
+const speculativeMax = 1_000;
 /** The most cleanups in flight. They start together, so their requests share messages. */
 const roundMax = 256;
 const roundMin = 4;
@@ -64,6 +71,7 @@ export class Cleanups {
   /** In the order of their next attempts. */
   readonly #pending: Cleanup[] = [];
   #isRunning = false;
+  #isFailing = false;
   /**
    * The warnings that were given, so that a backlog gives each once: `late` until no cleanup is
    * left, and the code with which one was given up until the last one succeeds.
@@ -87,8 +95,9 @@ export class Cleanups {
   }
 
   #enqueue(cleanup: Cleanup): boolean {
-    if (this.#pending.length < pendingMax) return this.#pending.push(cleanup) > 0;
-    this.#giveUp(cleanup, "full", `${pendingMax} other cleanups are waiting`);
+    const max = cleanup.isSpeculative && this.#isFailing ? speculativeMax : pendingMax;
+    if (this.#pending.length < max) return this.#pending.push(cleanup) > 0;
+    this.#giveUp(cleanup, "full", `${max} other cleanups are waiting`);
     cleanup.onDelayed?.();
     return false;
   }
@@ -103,6 +112,7 @@ export class Cleanups {
       const round = this.#pending.splice(0, size);
       const outcomes = await Promise.all(round.map((cleanup) => this.#attempt(cleanup)));
       size = Math.min(roundMax, 4 * size);
+      this.#isFailing = outcomes.includes("retry");
       if (outcomes.every((outcome) => outcome === "done")) {
         if (this.#pending.length === 0) this.#warned.clear();
         continue;
@@ -111,7 +121,7 @@ export class Cleanups {
       size = 1;
       for (const { onDelayed } of this.#pending) onDelayed?.();
       if (stopped.aborted) this.#pending.length = 0;
-      else if (outcomes.includes("retry")) await pause(idle, settings.retry.delayMsMax, stopped);
+      else if (this.#isFailing) await pause(idle, settings.retry.delayMsMax, stopped);
     }
     this.#isRunning = false;
     this.#warned.delete("late");

@@ -5,7 +5,6 @@ import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { type CallOptions, defined, type WriteOptions } from "../options.ts";
 import { ok, type Result } from "../result.ts";
-import { warnOfLoss } from "./json-loss.ts";
 import { type Expectation, encodeExpectation, encodeWrite } from "./transactions.ts";
 import { type ConfigEntry, decodeEntry, deletionType, stagedRoot } from "./value.ts";
 
@@ -41,8 +40,8 @@ export type ProposeOptions = WriteOptions & {
  */
 export type AmendOptions = ProposeOptions & {
   /**
-   * Without `rollout`: true keeps the rollout that the request has, and false drops it. By default,
-   * it is dropped with a warning.
+   * Without `rollout`: true keeps the rollout that the request has, and false drops it, so that an
+   * approval writes the value at once. Default: true.
    */
   readonly keepRollout?: boolean;
 };
@@ -169,11 +168,11 @@ export type ChangeRequestClient = {
   ) => CallResult<"proposeChanges">;
   /**
    * Replaces all changes and the comment of the caller's own request, which keeps its id. Its
-   * rollout is replaced too, unless you pass `keepRollout`.
+   * rollout stays, unless you pass another `rollout`, or `keepRollout: false`.
    *
    * @example
    * ```ts
-   * await unwrap(client.config.requests.amend({ id: 51, revision: 51 }, [{ key: "prod/port", value: 6433 }], { keepRollout: true }));
+   * await unwrap(client.config.requests.amend({ id: 51, revision: 51 }, [{ key: "prod/port", value: 6433 }]));
    * ```
    */
   readonly amend: (
@@ -301,12 +300,12 @@ export function createChangeRequests(transport: Transport): ChangeRequestClient 
         ...encodeWrite(change, settings.json),
         ...defined({ comment: change.comment, expect: encodeExpectation(expect) }),
       })),
+      ...(request !== undefined && rollout === undefined && { keepRollout: true }),
       ...defined({ comment, rollout, keepRollout }),
       ...(request && { amends: { id: request.id, revision: request.revision } }),
     };
     // Serialized once, because the caller may modify its objects between retries.
     const text = settings.wireJson.stringify(body);
-    warnOfLoss(settings, body, text);
     return mutate(transport, options, {
       operation: "proposeChanges",
       footprint: footprintOf(request, changes),

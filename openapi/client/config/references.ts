@@ -1,6 +1,7 @@
 /**
- * A reference is an object whose only property is `"$ref": "keyhold:KEY"`. It stands for the value
- * of that key. Nodes, live configs, the CLI and the console all use the rules in this file.
+ * A reference is an object with the property `"$ref": "keyhold:KEY"`. It stands for the value of
+ * that key, and is broken if it has any other property. Nodes, live configs, the CLI and the console
+ * all use the rules in this file.
  */
 
 const scheme = "keyhold:";
@@ -21,7 +22,7 @@ export function isPlainObject(value: unknown): value is Fields {
 /** The key that `fields` refers to, if it is a reference. */
 export function referredKey(fields: Fields): string | undefined {
   const { $ref: target } = fields;
-  return typeof target === "string" && target.startsWith(scheme) && Object.keys(fields).length === 1
+  return typeof target === "string" && target.startsWith(scheme)
     ? target.slice(scheme.length)
     : undefined;
 }
@@ -33,9 +34,6 @@ function mapReferences(
 ): unknown {
   if (!Array.isArray(value) && !isPlainObject(value)) return value;
   const fields = value as Fields;
-  const key = referredKey(fields);
-  if (key !== undefined) return replace(key, fields);
-
   let copy: object | undefined;
   // `Object.entries` allocates a string and a pair for each array item, which takes tenths of a
   // second for a large value.
@@ -45,17 +43,22 @@ function mapReferences(
     copy ??= Array.isArray(value) ? [...value] : { ...value };
     Reflect.set(copy, name, inner);
   }
-  return copy ?? value;
+  const key = referredKey(fields);
+  return key === undefined ? (copy ?? value) : replace(key, (copy ?? value) as Fields);
 }
 
 /** The key of each reference in `value`, which may itself be one. */
 export function referencesIn(value: unknown): readonly string[] {
-  const keys: string[] = [];
+  return findReferences(value).map(([key]) => key);
+}
+
+function findReferences(value: unknown): readonly (readonly [key: string, reference: Fields])[] {
+  const found: [string, Fields][] = [];
   mapReferences(value, (key, reference) => {
-    keys.push(key);
+    found.push([key, reference]);
     return reference;
   });
-  return keys;
+  return found;
 }
 
 /** The key `from` refers to `key`. With `whyBroken`, the reference must not be followed. */
@@ -84,15 +87,22 @@ function* resolveChain(
   counts: { followed: number },
 ): Generator<Lookup, unknown, unknown> {
   const resolved = new Map<string, unknown>();
-  for (const key of referencesIn(value)) {
-    const whyBroken = blockerFor(key, chain, ++counts.followed);
+  for (const [key, reference] of findReferences(value)) {
+    const whyBroken = blockerFor(key, reference, chain, ++counts.followed);
     const stored = yield { from: chain.at(-1) ?? "", key, whyBroken };
     resolved.set(key, yield* resolveChain([...chain, key], stored, counts));
   }
   return resolved.size === 0 ? value : mapReferences(value, (key) => resolved.get(key));
 }
 
-function blockerFor(key: string, chain: readonly string[], count: number): string | undefined {
+function blockerFor(
+  key: string,
+  reference: Fields,
+  chain: readonly string[],
+  count: number,
+): string | undefined {
+  if (Object.keys(reference).length > 1)
+    return "cannot be combined with the other fields next to $ref; remove them, or store the whole value";
   if (chain.includes(key)) return "creates a reference cycle";
   if (chain.length > chainLengthMax) return `is more than ${chainLengthMax} references deep`;
   return count > referencesMax ? `exceeds the limit of ${referencesMax} references` : undefined;
@@ -110,7 +120,7 @@ export function withMovedReferences(
     // A target inside the source has keys that are under both.
     const isInTarget = target.startsWith(source) && key.startsWith(target);
     return key.startsWith(source) && !isInTarget
-      ? { $ref: scheme + target + key.slice(source.length) }
+      ? { ...reference, $ref: scheme + target + key.slice(source.length) }
       : reference;
   });
 }

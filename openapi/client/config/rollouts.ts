@@ -2,7 +2,7 @@ import type * as wire from "../../generated/types.ts";
 import { type CallResult, mutate, overrideHeader } from "../connection/calls.ts";
 import type { Transport } from "../connection/transport.ts";
 import { defined, type OverrideOptions, type WriteOptions } from "../options.ts";
-import { warnOfLoss } from "./json-loss.ts";
+import { refuseLoss } from "./json-loss.ts";
 import { encodeExpectation } from "./transactions.ts";
 import type { ConfigEntry } from "./value.ts";
 
@@ -106,7 +106,7 @@ export function createRollouts(transport: Transport): RolloutClient {
       };
       // Serialized once, because the caller may modify its objects between retries.
       const text = settings.wireJson.stringify(body);
-      warnOfLoss(settings, value, text, key);
+      refuseLoss(value, settings.json);
       return mutate(transport, options, {
         operation: "startRollout",
         name: key,

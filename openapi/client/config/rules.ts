@@ -276,7 +276,7 @@ export type PolicyClient = {
 
 export function createPolicies(transport: Transport): PolicyClient {
   const config = createKeys(withPlainJson(transport));
-  const update = createUpdate(transport, config.get, config.put);
+  const update = createUpdate(withPlainJson(transport), config.get, config.put);
   return {
     ...createRules(policyRoot, config),
     set: (prefix, policy, options) => config.put(policyRoot + prefix, policy, options),

@@ -54,6 +54,18 @@ export class SchemaShape {
     return [...path, rest];
   }
 
+  /** Whether the schema reads the items of an array at `path`. */
+  isArrayAt(path: readonly string[]): boolean {
+    let isRead = false;
+    const get = () => {
+      isRead = true;
+    };
+    // A schema that coerces its input would otherwise read the items too.
+    const probe = Object.defineProperties([], { 0: { get }, toString: { value: () => "" } });
+    this.#validate(path, probe);
+    return isRead;
+  }
+
   /**
    * Returns the properties that the schema reads from an object at `path`, with "" if it lists
    * them. Standard Schema has no way to describe a shape, so this validates an empty object and
@@ -81,11 +93,14 @@ export class SchemaShape {
         },
       },
     );
-    const schema = this.#schema;
-    const input = path.reduceRight((inner, name) => ({ [name]: inner }), probe);
-    if (schema !== undefined) checkValueNow(schema, input);
+    this.#validate(path, probe);
     if (this.#probes.size >= probesMax) this.#probes.clear();
     this.#probes.set(id, reads);
     return reads;
+  }
+
+  #validate(path: readonly string[], probe: object): void {
+    const input = path.reduceRight((inner, name) => ({ [name]: inner }), probe);
+    if (this.#schema !== undefined) checkValueNow(this.#schema, input);
   }
 }

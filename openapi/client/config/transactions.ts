@@ -8,7 +8,6 @@ import { type BadResponse, type ClientError, type ProblemOf, storeChanged } from
 import type { Hold } from "../locks/hold.ts";
 import { defined, type OverrideOptions, type WriteOptions } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
-import { warnOfLoss } from "./json-loss.ts";
 import {
   type ConfigEntry,
   decodeEntry,
@@ -26,7 +25,7 @@ export type Expectation = "absent" | "exists" | { readonly revision: number };
 
 /**
  * A transaction's precondition: on a key's existence, revision, version or value, or that a hold
- * still has its lock.
+ * still has its lock. A lock that is not held fails the call with `not_holder`, as a guard does.
  */
 export type Condition =
   | { readonly key: string; readonly expect: Expectation }
@@ -62,7 +61,10 @@ export type Transaction = {
   readonly conditions?: readonly Condition[];
   /** The writes to apply if all conditions hold. Each key may appear only once. */
   readonly writes: readonly TransactionWrite[];
-  /** The writes to apply if a condition does not hold. Default: none. */
+  /**
+   * The writes to apply if a condition on a key does not hold. Default: none. A transaction that has
+   * them may name only one lock, including its guard.
+   */
   readonly otherwise?: readonly TransactionWrite[];
   /** Up to 64 keys to read at the transaction's revision, after its writes. */
   readonly reads?: readonly string[];
@@ -87,25 +89,45 @@ export type Transact = (
        */
       readonly guard?: Guard;
     },
-) => Promise<Result<Transacted, ProblemOf<"runTransaction"> | ClientError>>;
+) => Promise<Result<Transacted, ProblemOf<"runTransaction"> | LockNotHeld | ClientError>>;
+
+/** A node reports the current holder only for the guard, or else for the first lock. */
+type LockNotHeld = Omit<wire.Problem, "code"> & {
+  readonly code: "not_holder";
+  readonly holderFence?: undefined;
+  readonly broken?: undefined;
+};
 
 export function createTransact(transport: Transport): Transact {
   return async ({ conditions = [], writes, otherwise = [], reads }, options = {}) => {
     const { json, wireJson } = transport.settings;
-    const params = { query: guardQuery(options.guard), header: overrideHeader(options) };
     const holds = conditions.flatMap((condition) => ("lock" in condition ? [condition.lock] : []));
+    // Only a guard prevents `otherwise` too, and a request has one guard.
+    const guard = options.guard ?? holds[0];
+    if (
+      otherwise.length > 0 &&
+      holds.some(({ name, fence }) => name !== guard?.name || fence !== guard.fence)
+    )
+      throw new TypeError(
+        "a transaction with otherwise may name only one lock, because its writes would be applied without the others",
+      );
+    // The node reports the first unmet condition, which must not hide a lost lock.
+    const sorted = [
+      ...conditions.filter((one) => "lock" in one),
+      ...conditions.filter((one) => !("lock" in one)),
+    ];
+    const params = { query: guardQuery(guard), header: overrideHeader(options) };
     const stores = new Set([options.guard, ...holds].flatMap((hold) => hold?.storeId ?? []));
     // Holds from different stores cannot both be valid.
     if (stores.size > 1) return err(storeChanged());
     const body = {
-      conditions: conditions.map((condition) => encodeCondition(condition, json)),
+      conditions: sorted.map((condition) => encodeCondition(condition, json)),
       ...defined({ reads }),
       writes: writes.map((write) => encodeWrite(write, json)),
       otherwise: otherwise.map((write) => encodeWrite(write, json)),
     };
     // Serialized once, because the caller may modify its objects between retries.
     const text = wireJson.stringify(body);
-    warnOfLoss(transport.settings, body, text);
     const changes = [...writes, ...otherwise];
     const needs = [
       ...[options.guard, ...holds].flatMap((hold) => claimsOf(hold)),
@@ -118,10 +140,7 @@ export function createTransact(transport: Transport): Transact {
       send: (target) =>
         transport.rest.POST("/v1/txn", { ...target, params, body, bodySerializer: () => text }),
       batched: isShareable
-        ? encodeOperation(
-            { operation: "runTransaction", ...guardField(options.guard) },
-            text.slice(1, -1),
-          )
+        ? encodeOperation({ operation: "runTransaction", ...guardField(guard) }, text.slice(1, -1))
         : undefined,
       footprint: { keys: changes.map(({ key }) => String(key)), needs },
       mutates: true,
@@ -130,10 +149,25 @@ export function createTransact(transport: Transport): Transact {
       timeoutMs: options.timeoutMs,
       signal: options.signal,
     });
-    if (!reply.ok) return reply;
-    const { reads: results, ...done } = reply.value.data;
+    if (!reply.ok) {
+      const { error } = reply;
+      // The node's message does not say which of the conditions has failed.
+      return error.code === "not_holder" && guard !== undefined && holds.length > 0
+        ? err({ ...error, detail: `${guard.name}: ${error.detail}` })
+        : reply;
+    }
+    const { reads: results, ...answer } = reply.value.data;
+    const unmet = answer.unmet === null ? undefined : sorted[answer.unmet];
+    if (unmet !== undefined && "lock" in unmet) return err(lockNotHeld(unmet.lock));
+    const done = unmet === undefined ? answer : { ...answer, unmet: conditions.indexOf(unmet) };
     return ok(results === undefined ? done : { ...done, reads: results.map(readOf) });
   };
+}
+
+function lockNotHeld({ name, fence }: Guard): LockNotHeld {
+  const [type, title] = ["urn:keyhold:problem:not_holder", "Not the lock holder"];
+  const detail = `Nothing was written: the lock ${name} is not held with fence ${fence}.`;
+  return { type, title, status: 409, code: "not_holder", detail };
 }
 
 function readOf({ status, body }: wire.BatchAnswer): Result<ConfigEntry, ReadError> {
@@ -173,30 +207,27 @@ export function encodeExpectation<Words extends string | undefined>(
   throw new TypeError('expect must be "absent", "exists" or { revision: number }');
 }
 
-/**
- * The query parameters for a guard. Throws TypeError if it is not a hold, so that the write is
- * never sent unguarded.
- */
+/** The query parameters for a guard. */
 export function guardQuery(guard: Guard | undefined): {
   readonly lock?: string;
   readonly fence?: number;
 } {
-  if (guard === undefined || guard === null) return {};
-  if (guard.name === undefined || guard.fence === undefined)
-    throw new TypeError("guard must be a hold, or { name, fence }");
-  return { lock: guard.name, fence: guard.fence };
+  return guard === undefined ? {} : { lock: guard.name, fence: guard.fence };
 }
 
 /** The same guard for an operation on a socket. */
 export function guardField(guard: Guard | undefined): { readonly guard?: wire.WriteGuard } {
-  const { lock, fence } = guardQuery(guard);
-  return lock === undefined || fence === undefined ? {} : { guard: { lock, fence } };
+  return guard === undefined ? {} : { guard: { lock: guard.name, fence: guard.fence } };
 }
 
 export function encodeWrite(write: TransactionWrite, json: JsonForm): wire.TransactionWrite {
   // Plain JavaScript may pass `delete: false` beside a value.
-  if ("delete" in write && write.delete) return { key: write.key, delete: true };
-  return encodePut(write as Put, json);
+  if (!("delete" in write && write.delete)) return encodePut(write as Put, json);
+  if ("value" in write && write.value !== undefined)
+    throw new TypeError(
+      `the write of ${JSON.stringify(String(write.key))} has both a value and delete: true. Leave one of them out.`,
+    );
+  return { key: write.key, delete: true };
 }
 
 type Put = Extract<TransactionWrite, { readonly value: unknown }>;

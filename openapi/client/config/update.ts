@@ -1,17 +1,16 @@
 import type * as wire from "../../generated/types.ts";
 import { pause } from "../base/signals.ts";
-import { warnOnce } from "../base/warn-once.ts";
 import type { Unsent } from "../connection/backlog.ts";
 import { mutate, overrideHeader } from "../connection/calls.ts";
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { Turn } from "../connection/turn.ts";
 import { idleClock } from "../environment.ts";
-import { type ProblemOf, withCause } from "../errors.ts";
+import { invalidRequest, type ProblemOf, withCause } from "../errors.ts";
 import { callTimeoutMs, defined } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
-import { warnOfLoss } from "./json-loss.ts";
 import {
+  createGetText,
   type GetError,
   type PlainGet,
   type Put,
@@ -20,10 +19,11 @@ import {
   typed,
 } from "./keys.ts";
 import { RetryQueues } from "./retry-queues.ts";
+import { isRounded, mayBeRounded } from "./rounding.ts";
 import { checkValue, type InvalidValue, type StandardSchema } from "./schema.ts";
-import { schemaEdits } from "./schema-edits.ts";
+import { findMisread, withoutSchemaEdits } from "./schema-edits.ts";
 import { type Expectation, encodeExpectation, guardQuery } from "./transactions.ts";
-import { type ConfigEntry, encodeComment, encodeValue } from "./value.ts";
+import { type ConfigEntry, encodeComment, encodeValue, isJson, type JsonForm } from "./value.ts";
 
 /** Options of `config.update`. */
 export type UpdateOptions = Omit<PutOptions, "expect" | "force" | "requestId"> & {
@@ -46,38 +46,113 @@ export function createUpdate(transport: Transport, get: PlainGet, put: Put) {
         const read = await get(key, callOptions());
         if (!read.ok && read.error.code !== "key_not_found") return err(read.error);
         const current = read.ok ? read.value : null;
+        const rounded = current && (await checkNumbers(transport, current, callOptions));
+        if (rounded) return err(rounded);
         const shown = schema === undefined || !read.ok ? read : await typed(read, schema);
         if (!shown.ok && shown.error.code === "invalid_value") return err(shown.error);
-        const { json } = transport.settings;
-        const edits = shown.ok ? schemaEdits(current?.value, shown.value.value, json) : undefined;
-        const value = await callUser(() => compute(shown.ok ? shown.value : null));
-        const checked = schema === undefined ? undefined : await checkValue(schema, value);
-        if (checked?.ok === false) return checked;
-        const written = await put(key, value, {
-          ...keptOptions(current, value),
-          ...defined(rest),
+        const restore =
+          schema !== undefined && shown.ok
+            ? withoutSchemaEdits(current?.value, shown.value.value, transport.settings.json)
+            : ok;
+        const result = await callUser(() => compute(shown.ok ? shown.value : null));
+        refuseNonValue(result, current);
+        const restored = restore(result);
+        if (!restored.ok) return err(unmatched(key, restored.error));
+        const { value } = restored;
+        const putOptions = { ...keptOptions(current, value), ...defined(rest) };
+        if (schema !== undefined) {
+          const change = { key, result, value, contentType: putOptions.contentType };
+          const refusal = await checkReadBack(change, schema, transport.settings.json);
+          if (refusal !== undefined) return err(refusal);
+        }
+        return put(key, value, {
+          ...putOptions,
           ...callOptions(),
           expect: toExpectation(current),
         });
-        if (written.ok && edits !== undefined) warnOfEdits(transport, key, edits(value));
-        return written;
       },
     );
   };
 }
 
-const listedMax = 10;
-
-function warnOfEdits({ settings }: Transport, key: string, paths: readonly string[]): void {
-  if (paths.length === 0) return;
-  const names = [...new Set(paths)].map((path) => (path ? JSON.stringify(path) : "the value"));
-  const more = names.length > listedMax ? ` and ${names.length - listedMax} more` : "";
-  const fields = names.slice(0, listedMax).join(", ") + more;
-  warnOnce(
-    settings.environment,
-    fields,
-    `config.update of ${JSON.stringify(String(key))} removed or changed ${fields}, because its function gets the schema's output. Use a schema that keeps unknown fields and converts nothing, such as z.looseObject, or use config.patch. Other keys may be affected too.`,
+/** Returns an error if writing the entry's value back would round one of its numbers. */
+async function checkNumbers(
+  transport: Transport,
+  { key, value, contentType, modRevision }: ConfigEntry,
+  callOptions: () => Limits,
+): Promise<GetError | undefined> {
+  const rewritten = isJson(contentType) ? transport.settings.json.stringify(value) : "";
+  if (!mayBeRounded(rewritten)) return undefined;
+  // If the key has changed since the first read, the write fails anyway.
+  const stored = await createGetText(transport)(key, callOptions());
+  if (!stored.ok) return stored.error.code === "key_not_found" ? undefined : stored.error;
+  if (stored.value.modRevision !== modRevision || !isRounded(stored.value.text, rewritten))
+    return undefined;
+  return invalidRequest(
+    `Nothing was written: ${JSON.stringify(key)} has a number that JavaScript would round, such as a 64-bit ID. Use config.patch, or give the client a lossless json option.`,
   );
+}
+
+/** Throws TypeError if the function has forgotten `return` or `.value`. */
+function refuseNonValue(result: unknown, current: ConfigEntry | null): void {
+  if (result === undefined)
+    throw new TypeError(
+      "the function of config.update returned undefined: it must return the new value",
+    );
+  // A stored value cannot know the revision of its own write.
+  const { key, modRevision } = Object(result) as Partial<ConfigEntry>;
+  if (
+    current !== null &&
+    key === current.key &&
+    modRevision === current.modRevision &&
+    "createRevision" in Object(result)
+  )
+    throw new TypeError(
+      "the function of config.update returned the entry, with its key and modRevision: it must return the new value, as in { ...current.value }",
+    );
+}
+
+/** `result` is what the function returned, and `value` is what would be written. */
+type Change = {
+  readonly key: string;
+  readonly result: unknown;
+  readonly value: unknown;
+  readonly contentType: string | undefined;
+};
+
+/** Returns an error unless a read with the schema would give what the function returned. */
+async function checkReadBack(
+  { key, result, value, contentType }: Change,
+  schema: StandardSchema,
+  json: JsonForm,
+): Promise<InvalidValue | wire.InvalidRequestProblem | undefined> {
+  // The schema reports a NaN before the encoding can throw for it.
+  const checked = await checkValue(schema, value);
+  if (!checked.ok) return checked.error;
+  const body = encodeValue(value, contentType, json);
+  const isParsed = typeof body.bytes === "string" && isJson(body.contentType);
+  const read = isParsed ? await checkValue(schema, json.parse(body.bytes as string)) : checked;
+  if (!read.ok) return { ...read.error, detail: `once stored as JSON, ${read.error.detail}` };
+  const path = findMisread(result, value, read.value);
+  if (path === undefined) return undefined;
+
+  // If a second conversion changes nothing, as with trimming, an input and an output mean the same.
+  const once = await checkValue(schema, result);
+  const twice = once.ok ? await checkValue(schema, once.value) : once;
+  if (twice.ok && findMisread(twice.value, twice.value, read.value) === undefined) return undefined;
+  return invalidRequest(
+    `Nothing was written: the schema would read ${placeOf(key, path)} as another value than the function returned, such as in another unit. Change it with config.patch, or without a schema.`,
+  );
+}
+
+function unmatched(key: string, path: string): wire.InvalidRequestProblem {
+  return invalidRequest(
+    `Nothing was written: the function rebuilt ${placeOf(key, path)} from parts that the schema alters, so its changes cannot be told from the schema's. Change the item or object in place, as in item.size = 2, and move it without copying it. Or use a schema that strips, adds and converts nothing there, such as z.looseObject.`,
+  );
+}
+
+function placeOf(key: string, path: string): string {
+  return `${path === "" ? "" : `${JSON.stringify(path)} in `}${JSON.stringify(String(key))}`;
 }
 
 /** The signature of `config.patch`. */
@@ -105,11 +180,11 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
       "application/merge-patch+json",
       transport.settings.json,
     );
-    if (hasNonFinite(patch))
+    // RFC 7396 would replace the whole value with anything else.
+    if (typeof bytes === "string" && !/^\s*\{/.test(bytes))
       throw new TypeError(
-        "a patch must not contain NaN or Infinity: JSON encodes them as null, which would remove the member",
+        "a patch must be an object, and not its JSON text or an array. To replace the value, use config.put.",
       );
-    warnOfLoss(transport.settings, patch, bytes, key);
     const comment = defined({
       "Keyhold-Comment":
         typeof options.comment === "string" ? encodeComment(options.comment) : undefined,
@@ -156,11 +231,6 @@ export function createPatch(transport: Transport, get: PlainGet): Patch {
       },
     );
   };
-}
-
-function hasNonFinite(value: unknown): boolean {
-  if (typeof value === "number") return !Number.isFinite(value);
-  return typeof value === "object" && value !== null && Object.values(value).some(hasNonFinite);
 }
 
 type Limits = Pick<UpdateOptions, "signal" | "timeoutMs">;

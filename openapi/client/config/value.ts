@@ -1,4 +1,5 @@
 import type * as wire from "../../generated/types.ts";
+import { refuseLoss } from "./json-loss.ts";
 
 /**
  * A version of a key. `value` is the parsed JSON, a string for `text/*`, or a Uint8Array for any
@@ -27,9 +28,13 @@ export type Body = { readonly bytes: string | Uint8Array; readonly contentType: 
 /**
  * Encodes a value. Bytes, and strings with a non-JSON content type, are sent as they are, and
  * everything else as JSON. Throws TypeError if the value cannot be serialized (undefined,
- * functions, cycles, bigint).
+ * functions, cycles, bigint), or if JSON would alter it (a Set, a promise, NaN).
  */
 export function encodeValue(value: unknown, contentType: string | undefined, json: JsonForm): Body {
+  if (value === undefined)
+    throw new TypeError(
+      "the value is undefined. Pass a JSON value, such as null, or delete the key.",
+    );
   // A copy, because the caller may reuse its buffer before the last attempt is sent.
   if (value instanceof Uint8Array)
     return { bytes: new Uint8Array(value), contentType: contentType ?? "application/octet-stream" };
@@ -39,6 +44,7 @@ export function encodeValue(value: unknown, contentType: string | undefined, jso
   }
   const text = json.stringify(value) as string | undefined;
   if (text === undefined) throw new TypeError("the value cannot be serialized as JSON");
+  refuseLoss(value, json);
   return { bytes: text, contentType: contentType ?? "application/json" };
 }
 

@@ -29,7 +29,7 @@ export class TokenGrace {
     const nowMs = environment.clock.monotonicMs();
     if (this.#rejectedSinceMs === undefined)
       environment.warn?.(
-        `The cluster no longer accepts the token. Waits for locks and elections fail unless a new one arrives within ${graceMs / 1_000} seconds.`,
+        `The cluster no longer accepts the token. Waits for locks fail unless a new one arrives within ${graceMs / 1_000} seconds.`,
       );
     this.#rejectedSinceMs ??= nowMs;
     return nowMs - this.#rejectedSinceMs < graceMs;

@@ -1,16 +1,6 @@
-/** Describes what a job threw or returned: briefly for the cluster, and in full for the log. */
+/** Describes for the log what a job threw or returned. */
+import { describeFailure } from "../result.ts";
 import type { JobError } from "./options.ts";
-
-/** Describes an Error, the error of a `Result`, a failed `Response`, or any other thrown value. */
-export function describeFailure(cause: unknown): string {
-  if (typeof cause !== "object" || cause === null) return String(cause) || "an empty string";
-  const { message, code, detail, status, name } = cause as Readonly<Record<string, unknown>>;
-  if (typeof message === "string" && message !== "") return message;
-  const parts = [code, detail].filter((part) => typeof part === "string");
-  if (parts.length > 0) return parts.join(": ");
-  if (typeof status === "number") return `status ${status}`;
-  return typeof name === "string" ? name : "an error without a message";
-}
 
 const errorsMax = 10;
 

@@ -2,6 +2,7 @@
 
 import { pause } from "../base/signals.ts";
 import { waitAtMost } from "../base/time-limit.ts";
+import { referencesIn } from "../config/references.ts";
 import { decodeBase64, encodeBase64, type JsonForm } from "../config/value.ts";
 import { findUnreadable, parseWithValues, wireJsonOf } from "../connection/json.ts";
 import type { Clock } from "../environment.ts";
@@ -19,17 +20,20 @@ export type Prefix = string | readonly string[];
 
 export type Position = { readonly storeId: string; readonly revision: number };
 
-/** The valid values under a prefix, at one revision of one store. */
-export type CachedValues = Position & { readonly stored: KeyChanges };
+/** `missing` lists the keys that were rejected and had no earlier valid value. */
+type Content = { readonly stored: KeyChanges; readonly missing: readonly string[] };
 
-type CacheFormat = { readonly prefix: Prefix; readonly json: JsonForm };
+/** The valid values under a prefix, at one revision of one store. */
+export type CachedValues = Position & Content;
+
+type CacheFormat = { readonly prefix: Prefix; readonly json: JsonForm; readonly resolves: boolean };
 
 type CacheOptions = CacheFormat & {
   readonly clock: Clock;
   /** Aborted when the live config closes. It ends every wait. */
   readonly signal: AbortSignal;
   /** Returns the valid values, which must be those of the position that was saved last. */
-  readonly current: () => KeyChanges;
+  readonly current: () => Content;
   /** Called after each write, when `failure` may have changed. */
   readonly notify: () => void;
 };
@@ -45,6 +49,8 @@ type CacheFile = {
     readonly value: unknown;
     readonly encoding?: "base64";
   }[];
+  /** Whole keys. It is absent if there are none. */
+  readonly missing?: readonly string[];
 };
 
 /** After this timeout, the live config starts without its cache. */
@@ -128,7 +134,7 @@ export class CacheStore {
       const position = this.#next;
       this.#next = undefined;
       try {
-        const text = textOf({ ...position, stored: current() }, this.#options);
+        const text = textOf({ ...position, ...current() }, this.#options);
         if (text.length >= pauseCharactersMin) void this.#pause(text.length);
         await this.#cache.write(text);
         this.failure = null;
@@ -151,7 +157,7 @@ export class CacheStore {
 }
 
 function textOf(
-  { storeId, revision, stored }: CachedValues,
+  { storeId, revision, stored, missing }: CachedValues,
   { prefix, json }: CacheFormat,
 ): string {
   const values = stored.map(([key, value]) => {
@@ -160,11 +166,18 @@ function textOf(
       ? { name, value: encodeBase64(value), encoding: "base64" as const }
       : { name, value };
   });
-  const file: CacheFile = { keyhold: 1, prefix, storeId, revision, values };
+  const file: CacheFile = {
+    keyhold: 1,
+    prefix,
+    storeId,
+    revision,
+    values,
+    ...(missing.length > 0 && { missing }),
+  };
   return wireJsonOf(json).stringify(file);
 }
 
-function parseCache(text: string, { prefix, json }: CacheFormat): CachedValues {
+function parseCache(text: string, { prefix, json, resolves }: CacheFormat): CachedValues {
   let cached: Partial<CacheFile> | null;
   try {
     const isUsers = ({ encoding }: { readonly encoding?: unknown }) => encoding === undefined;
@@ -175,22 +188,25 @@ function parseCache(text: string, { prefix, json }: CacheFormat): CachedValues {
     // The parser's message quotes the text, and this error is logged.
     throw new Error("its content is not JSON");
   }
-  const { keyhold, prefix: ofPrefix, storeId, revision, values } = cached ?? {};
+  const { keyhold, prefix: ofPrefix, storeId, revision, values, missing = [] } = cached ?? {};
   if (
     keyhold !== 1 ||
     typeof storeId !== "string" ||
     typeof revision !== "number" ||
-    !Array.isArray(values)
+    !Array.isArray(values) ||
+    !Array.isArray(missing)
   )
     throw new Error("its content is not a Keyhold cache");
   if (findUnreadable(values) !== undefined)
     throw new Error("the client's json option rejects one of its values");
   if (JSON.stringify(ofPrefix) !== JSON.stringify(prefix))
     throw new Error(`it was written for the prefix ${JSON.stringify(ofPrefix)}`);
+  if (resolves && referencesIn(values).length > 0)
+    throw new Error("it has references that are not resolved");
   const base = typeof prefix === "string" ? prefix : "";
   const stored = (values as CacheFile["values"]).map(
     ({ name, value, encoding }) =>
       [base + name, encoding === "base64" ? decodeBase64(String(value)) : value] as const,
   );
-  return { storeId, revision, stored };
+  return { storeId, revision, stored, missing: missing.map(String) };
 }

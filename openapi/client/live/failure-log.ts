@@ -26,11 +26,6 @@ export class FailureLog {
     }
   }
 
-  /** Records a failure that was reported elsewhere. */
-  skip(task: Task): void {
-    this.#failing.add(task);
-  }
-
   /** Call it when the watch fails to connect, or leaves a node. */
   retrying(detail: string): void {
     if (this.#outage.hasBecomeLong())

@@ -14,6 +14,9 @@ export type MergeRule = "replace" | "deep";
 
 export const mergeRules: readonly MergeRule[] = ["replace", "deep"];
 
+export const mergeChoices =
+  'pass merge: "deep" to keep such fields, or merge: "replace" to drop them';
+
 /** The index of a key's layer, and the key without that layer's prefix. */
 type Located = { readonly layer: number; readonly name: string };
 
@@ -49,28 +52,29 @@ export type Merged = {
   readonly names: ReadonlyMap<string, Layered>;
   /** The overlaps by their shortest name. */
   readonly overlaps: ReadonlyMap<string, Overlap>;
+  /** Always empty with a rule. Otherwise, a reader must not use `names` unless it is empty. */
+  readonly conflicts: readonly Conflict[];
 };
+
+/** The map in `key` lacks `fields`, such as `db/port`. Merging keeps them, and replacing does not. */
+export type Conflict = { readonly key: string; readonly fields: readonly string[] };
 
 /** A name, and all keys of all layers at or below it. */
 type Overlap = {
   readonly members: readonly Named[];
   readonly names: ReadonlyMap<string, Layered>;
-  /** The fields that were replaced by nothing, each with the key that replaced it. */
-  readonly dropped: ReadonlyMap<string, string>;
+  readonly conflicts: readonly Conflict[];
 };
 
 const listedMax = 10;
-const rememberedMax = 10_000;
 
 export class Layers {
   readonly #prefixes: readonly string[];
   readonly #rule: MergeRule | undefined;
   /** The overlaps of the last merge, so that a change merges only the one that it touches. */
   #overlaps: ReadonlyMap<string, Overlap> = new Map();
-  readonly #examined = new WeakSet<Overlap>();
-  readonly #reported = new Set<string>();
 
-  /** Without a `rule`, values are replaced, and `dropWarning` reports what that loses. */
+  /** Without a `rule`, values are replaced, and `conflicts` lists the fields that this loses. */
   constructor(prefixes: readonly string[], rule?: MergeRule) {
     this.#prefixes = prefixes;
     this.#rule = rule;
@@ -86,7 +90,6 @@ export class Layers {
     stored: Iterable<readonly [string, Stored]>,
     read: (stored: Stored) => unknown = (value) => value,
   ): Merged {
-    const isDeep = this.#rule === "deep";
     const all: Named[] = [];
     const names = new Map<string, Layered>();
     for (const [key, held] of stored) {
@@ -96,7 +99,7 @@ export class Layers {
       if (!names.has(name)) names.set(name, named);
     }
     const overlaps = new Map<string, Overlap>();
-    if (!this.canOverlap) return { names, overlaps };
+    if (!this.canOverlap) return { names, overlaps, conflicts: [] };
 
     const groups = new Map<string, Named[]>();
     for (const named of all) {
@@ -109,7 +112,9 @@ export class Layers {
     for (const [top, members] of groups) {
       const known = this.#overlaps.get(top);
       const overlap =
-        known !== undefined && areSame(known.members, members) ? known : overlapOf(members, isDeep);
+        known !== undefined && areSame(known.members, members)
+          ? known
+          : overlapOf(members, this.#rule);
       overlaps.set(top, overlap);
       for (const { name } of members) {
         const layered = overlap.names.get(name);
@@ -118,39 +123,16 @@ export class Layers {
       }
     }
     this.#overlaps = overlaps;
-    return { names, overlaps };
-  }
-
-  /**
-   * Names the fields that the default rule drops, each of them once. It quotes no value. The caller
-   * adds how to choose a rule.
-   */
-  dropWarning({ overlaps }: Merged): string | undefined {
-    if (this.#rule !== undefined) return undefined;
-    if (this.#reported.size > rememberedMax) this.#reported.clear();
-    const fields: string[] = [];
-    const keys = new Set<string>();
-    for (const overlap of overlaps.values()) {
-      if (this.#examined.has(overlap)) continue;
-      this.#examined.add(overlap);
-      for (const [field, key] of overlap.dropped) {
-        if (this.#reported.has(field)) continue;
-        this.#reported.add(field);
-        fields.push(field);
-        keys.add(key);
-      }
-    }
-    if (fields.length === 0) return undefined;
-    const verb = keys.size === 1 ? "replaces a whole map" : "replace whole maps";
-    return `${listOf([...keys])} ${verb} of an earlier layer, which drops ${listOf(fields)}`;
+    const conflicts = [...overlaps.values()].flatMap((overlap) => overlap.conflicts);
+    return { names, overlaps, conflicts };
   }
 }
 
-function listOf(names: readonly string[]): string {
-  const listed = names.slice(0, listedMax).map((name) => JSON.stringify(name));
-  return (
-    listed.join(", ") + (names.length > listedMax ? ` and ${names.length - listedMax} more` : "")
-  );
+/** Names the key and the fields, and quotes no value. The caller adds how to choose a rule. */
+export function describeConflict({ key, fields }: Conflict): string {
+  const listed = fields.slice(0, listedMax).map((name) => JSON.stringify(name));
+  const rest = fields.length > listedMax ? ` and ${fields.length - listedMax} more` : "";
+  return `the map in ${JSON.stringify(key)} lacks ${listed.join(", ")}${rest} of the values that it overrides`;
 }
 
 /** Returns the key of each name, and of each field of a merged map. */
@@ -183,6 +165,17 @@ export function parentsOf(name: string): readonly string[] {
   return parents;
 }
 
+/** Returns the own property at `path`, if there is one. */
+export function at(root: unknown, path: readonly string[]): unknown {
+  return path.reduce<unknown>(
+    (found, name) =>
+      typeof found === "object" && found !== null && Object.hasOwn(found, name)
+        ? (found as Readonly<Record<string, unknown>>)[name]
+        : undefined,
+    root,
+  );
+}
+
 /** Returns the shortest of `names` that is above `name`, or else `name`. */
 function shortestOf(name: string, names: { has(name: string): boolean }): string {
   for (let slash = name.indexOf("/"); slash >= 0; slash = name.indexOf("/", slash + 1))
@@ -201,10 +194,20 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Whether `value` is a map that can be merged. A reference that was not resolved is not, because it
- * stops being a reference when it gains a field.
+ * breaks when it gains a field.
  */
 export function isMap(value: unknown): value is Fields {
   return isPlainObject(value) && referredKey(value) === undefined;
+}
+
+/** The fields of `base`, at any depth, that merging `value` into it keeps and replacing drops. */
+export function droppedFields(base: unknown, value: unknown, name: string): readonly string[] {
+  if (base === value || !isMap(base) || !isMap(value)) return [];
+  return Object.entries(base).flatMap(([field, inner]) => {
+    const path = `${name}/${field}`;
+    if (Object.hasOwn(value, field)) return droppedFields(inner, value[field], path);
+    return inner === undefined ? [] : [path];
+  });
 }
 
 /** Merges one value into another by the deep rule. */
@@ -224,16 +227,44 @@ type Node = { source: Named; value: unknown; fields?: Map<string, Node> | undefi
 
 const nowhere: Named = { layer: -1, name: "", key: "", value: undefined };
 
-function overlapOf(members: readonly Named[], isDeep: boolean): Overlap {
+function overlapOf(members: readonly Named[], rule: MergeRule | undefined): Overlap {
   const ordered = members.toSorted((a, b) => a.layer - b.layer || a.name.length - b.name.length);
-  return { members, ...(isDeep ? mergedDeeply(ordered) : replaced(ordered)) };
+  if (rule === "deep") return { members, names: deepNames(ordered), conflicts: [] };
+
+  const root = treeOf(ordered, false);
+  const conflicts = rule === undefined ? conflictsOf(treeOf(ordered, true), root) : [];
+  return { members, names: replacedNames(root, relatedKeys(ordered)), conflicts };
 }
 
-function mergedDeeply(ordered: readonly Named[]): Omit<Overlap, "members"> {
+function treeOf(ordered: readonly Named[], isDeep: boolean): Node {
   const root: Node = { source: nowhere, value: {} };
-  for (const source of ordered)
-    mergeInto(reach(root, source.name.split("/"), source, true), source, source.value);
+  for (const source of ordered) {
+    const node = reach(root, source.name.split("/"), source, isDeep);
+    if (isDeep) mergeInto(node, source, source.value);
+    else Object.assign(node, { source, value: source.value, fields: undefined });
+  }
+  return root;
+}
 
+/** Finds the fields of earlier layers that only the `merged` tree has. */
+function conflictsOf(merged: Node, replaced: Node): readonly Conflict[] {
+  const lost = new Map<string, string[]>();
+  const visit = (whole: Node, part: Node, path: string): void => {
+    if (whole.value === part.value && whole.fields === undefined) return;
+    const { key, layer } = part.source;
+    for (const [name, field] of fieldsOf(whole)) {
+      const kept = find(part, [name]);
+      if (kept !== undefined) visit(field, kept, `${path}${name}/`);
+      else if (field.source.layer < layer && lost.get(key)?.push(path + name) === undefined)
+        lost.set(key, [path + name]);
+    }
+  };
+  visit(merged, replaced, "");
+  return [...lost].map(([key, fields]) => ({ key, fields }));
+}
+
+function deepNames(ordered: readonly Named[]): ReadonlyMap<string, Layered> {
+  const root = treeOf(ordered, true);
   const related = relatedKeys(ordered);
   const names = new Map<string, Layered>();
   for (const [name, keys] of related) {
@@ -252,37 +283,27 @@ function mergedDeeply(ordered: readonly Named[]): Omit<Overlap, "members"> {
       ),
     });
   }
-  return { names, dropped: new Map() };
+  return names;
 }
 
-function replaced(ordered: readonly Named[]): Omit<Overlap, "members"> {
-  const root: Node = { source: nowhere, value: {} };
-  const lost: (readonly [path: readonly string[], key: string])[] = [];
-  for (const source of ordered) {
-    const path = source.name.split("/");
-    const node = reach(root, path, source, false);
-    if (node.source !== source)
-      for (const field of lostFields(node, path, source, source.value))
-        lost.push([field, source.key]);
-    node.source = source;
-    node.value = source.value;
-    node.fields = undefined;
-  }
-
+function replacedNames(
+  root: Node,
+  related: ReadonlyMap<string, readonly string[]>,
+): ReadonlyMap<string, Layered> {
   const names = new Map<string, Layered>();
   const visit = (node: Node, length: number): void => {
     const { source, fields } = node;
     // The source of any other node is a key above or below it.
-    if (source.name.length === length) {
-      const keys = fields && [source.key, ...patchKeys(node)];
-      names.set(source.name, keys ? { ...source, value: patched(node), keys } : source);
-    }
+    if (source.name.length === length)
+      names.set(source.name, {
+        ...source,
+        value: patched(node),
+        keys: related.get(source.name) ?? [],
+      });
     for (const [name, field] of fields ?? []) visit(field, length + 1 + name.length);
   };
   visit(root, -1);
-  // A later key may have set a lost field again.
-  const dropped = lost.filter(([path]) => find(root, path) === undefined);
-  return { names, dropped: new Map(dropped.map(([path, key]) => [path.join("/"), key])) };
+  return names;
 }
 
 function fieldsOf(node: Node): Map<string, Node> {
@@ -331,22 +352,6 @@ function mergeInto(node: Node, source: Named, value: unknown): void {
   Object.assign(node, { source, value });
 }
 
-/** The paths of the leaves that earlier layers have below `node`, and that `value` lacks. */
-function lostFields(
-  node: Node,
-  path: readonly string[],
-  source: Named,
-  value: unknown,
-): readonly (readonly string[])[] {
-  return [...fieldsOf(node)].flatMap(([name, field]) => {
-    const isKept = isMap(value) && Object.hasOwn(value, name);
-    const inner = [...path, name];
-    if (fieldsOf(field).size > 0)
-      return lostFields(field, inner, source, isKept ? value[name] : undefined);
-    return isKept || field.source.layer === source.layer ? [] : [inner];
-  });
-}
-
 function built({ value, fields }: Node): unknown {
   if (fields === undefined) return value;
   return Object.fromEntries([...fields].map(([name, field]) => [name, built(field)]));
@@ -367,15 +372,6 @@ function patched({ source, value, fields }: Node): unknown {
   );
 }
 
-/** The other keys that set a field of the map in `node`. */
-function patchKeys({ source, value, fields }: Node): readonly string[] {
-  return Object.keys(isMap(value) ? value : {}).flatMap((name) => {
-    const field = fields?.get(name);
-    if (field === undefined) return [];
-    return [...(field.source === source ? [] : [field.source.key]), ...patchKeys(field)];
-  });
-}
-
 function fieldOrigins({ fields }: Node, name: string): readonly (readonly [string, string])[] {
   return [...(fields ?? [])].flatMap(([field, node]) => [
     [`${name}/${field}`, node.source.key] as const,
@@ -393,18 +389,4 @@ function relatedKeys(ordered: readonly Named[]): ReadonlyMap<string, readonly st
     for (const other of [...parentsOf(name), name, ...(below.get(name) ?? [])])
       related.get(other)?.push(key);
   return related;
-}
-
-/** Returns a warning if a prefix evidently lacks its last slash. */
-export function missingSlashWarning(
-  prefixes: readonly string[],
-  keys: { keys(): Iterable<string> },
-): string | undefined {
-  const prefix = prefixes.find(
-    (one) => /[^/]$/.test(one) && [...keys.keys()].some((key) => key.startsWith(`${one}/`)),
-  );
-  return (
-    prefix &&
-    `the names under the prefix "${prefix}" start with a slash; did you mean "${prefix}/"?`
-  );
 }

@@ -36,10 +36,18 @@ export type ResolvedView = {
   readonly referencesOf: (key: string) => readonly string[];
 };
 
-type ResolvedWatchOptions = {
+/** How a stored entry becomes a value. */
+export type Selection = {
+  readonly subject?: RolloutSubject | undefined;
+  /** Returns the value of a followed key. Default: the one that a rollout gives to `subject`. */
+  readonly select?: ((entry: ConfigEntry) => unknown) | undefined;
+  /** With false, a reference stays as it is stored. */
+  readonly resolve?: boolean | undefined;
+};
+
+type ResolvedWatchOptions = Selection & {
   /** Config targets, each with a key or a prefix. */
   readonly targets: readonly wire.WatchTarget[];
-  readonly subject?: RolloutSubject | undefined;
   /** Opens a watch that starts from a snapshot. */
   readonly open: (targets: readonly wire.WatchTarget[]) => Watch;
   /**
@@ -57,7 +65,7 @@ type Item = ResolvedView | Extract<WatchItem, { readonly kind: "failed" | "progr
 export async function* watchResolved(
   options: ResolvedWatchOptions,
 ): AsyncGenerator<Item, undefined, undefined> {
-  const { targets, subject, open } = options;
+  const { targets, open } = options;
   const isFollowed = (key: string) =>
     targets.some((target) =>
       "key" in target
@@ -73,7 +81,7 @@ export async function* watchResolved(
       .filter(([, blocker]) => blocker === null)
       .map(([key]) => ({ kind: "config" as const, key }));
     const watch = open([...targets, ...extra]);
-    const keys = new ResolvedKeys({ subject, isFollowed, blockers: outside });
+    const keys = new ResolvedKeys({ ...options, isFollowed, blockers: outside });
     for await (const item of watch) {
       if (item.kind === "synced") continue;
       if (item.kind === "failed") return yield item;
@@ -109,7 +117,7 @@ type Resolved = {
   readonly whyBroken: Breakage | undefined;
 };
 
-type ResolveRules = Pick<ResolvedWatchOptions, "subject"> & {
+type ResolveRules = Selection & {
   readonly isFollowed: (key: string) => boolean;
   /** The keys outside the targets that the watch knows of, each with why it cannot cover it. */
   readonly blockers: ReadonlyMap<string, string | null>;
@@ -146,7 +154,7 @@ class ResolvedKeys {
 
   /** Returns undefined if a value refers to a key that the watch does not know of. */
   resolve(storeId: string | undefined, revision: number): ResolvedView | undefined {
-    const { subject, isFollowed, blockers } = this.#rules;
+    const { isFollowed, blockers } = this.#rules;
     const affected = new Set([...this.#touched].filter(isFollowed));
     for (const key of this.#touched)
       for (const referrer of this.#referrers.get(key) ?? []) affected.add(referrer);
@@ -161,7 +169,7 @@ class ResolvedKeys {
     const changed = new Map<string, ConfigEntry | undefined>();
     for (const key of affected) {
       const entry = this.#stored.get(key);
-      const resolved = entry && resolveEntry(entry, subject, find);
+      const resolved = entry && resolveEntry(entry, this.#rules, find);
       this.#replace(key, resolved);
       changed.set(key, resolved?.entry);
       isBrokenAffected ||= this.#broken.has(key) || resolved?.whyBroken !== undefined;
@@ -238,14 +246,17 @@ async function blockersFor(
 /** `find` returns the entry of a referenced key, or why there is none. */
 function resolveEntry(
   entry: ConfigEntry,
-  subject: RolloutSubject | undefined,
+  { subject, select, resolve }: ResolveRules,
   find: (key: string) => ConfigEntry | string,
 ): Resolved {
   const referred = new Set<string>();
   const detail = findUnreadable(entry) ?? whyTooDeep(entry);
   if (detail !== undefined) return { entry, referred, whyBroken: { kind: "unreadable", detail } };
+  const value = select === undefined ? valueFor(entry, subject) : select(entry);
+  if (resolve === false) return { entry: { ...entry, value }, referred, whyBroken: undefined };
+
   let whyBroken: Breakage | undefined;
-  const resolution = resolveReferences(entry.key, valueFor(entry, subject));
+  const resolution = resolveReferences(entry.key, value);
   let step = resolution.next();
   while (step.done !== true) {
     const { from, key, whyBroken: blocker } = step.value;

@@ -118,11 +118,6 @@ export class LiveTable {
     return names;
   }
 
-  /** Names the fields that the draft's layers drop, unless they were named before. */
-  dropWarning({ layers }: Draft): string | undefined {
-    return this.#layers.dropWarning(layers);
-  }
-
   commit({ edits, changes, version }: Draft): void {
     for (const [key, stored] of edits) {
       if (stored === undefined) this.#stored.delete(key);

@@ -4,29 +4,36 @@ import { lossIn } from "../config/json-loss.ts";
 import {
   checkValueNow,
   detailOf,
-  type InvalidValue,
   pathOf,
   type SchemaIssue,
   type StandardSchema,
 } from "../config/schema.ts";
 import { SchemaShape } from "../config/schema-shape.ts";
 import { isSameValue, type JsonForm } from "../config/value.ts";
-import { ok, type Result } from "../result.ts";
+import { err, ok, type Result } from "../result.ts";
+import { isEqual, type LiveDifference } from "./changes.ts";
 import {
+  at,
+  type Conflict,
+  describeConflict,
+  droppedFields,
   type Layered,
   Layers,
   locate,
   type MergeRule,
+  mergeChoices,
   mergeDeeply,
   originsOf,
   parentsOf,
 } from "./layers.ts";
+import { whyMisplaced } from "./misplaced.ts";
 import {
   type Draft,
   type Edits,
   LiveTable,
   type Placement,
   positionOf,
+  type Row,
   type Stored,
   type StoredValues,
   type Version,
@@ -35,18 +42,8 @@ import {
 /** New values by key, in order. Undefined deletes the key. */
 export type KeyChanges = readonly (readonly [key: string, value: unknown])[];
 
-/**
- * A stored value that the live config does not use. The name keeps its last valid value, or else
- * has that of an earlier layer or its default.
- */
+/** A stored value that the live config does not use. The name keeps the value that it had. */
 export type RejectedValue = { readonly name: string; readonly detail: string };
-
-/** A name whose value changed. `before` or `after` is undefined if the name had no value. */
-export type LiveDifference = {
-  readonly name: string;
-  readonly before: unknown;
-  readonly after: unknown;
-};
 
 export type Published = {
   /** Returns the config object. It is the same function for as long as no name differs. */
@@ -54,8 +51,6 @@ export type Published = {
   readonly differences: readonly LiveDifference[];
   /** Whether a key has changed, which a later layer may hide. */
   readonly hasChanged: boolean;
-  /** Names the fields that the layers drop, unless they were named before. */
-  readonly dropWarning: string | undefined;
 };
 
 /** `key` is undefined if no stored value is at fault, as when a required name is missing. */
@@ -65,7 +60,7 @@ export type Rejection = RejectedValue & {
   readonly cause: string;
 };
 
-/** `published` is null if the schema rejects even the last valid values. */
+/** `published` is null until all stored values have been usable together. */
 export type Acceptance = {
   readonly published: Published | null;
   readonly rejected: readonly Rejection[];
@@ -92,6 +87,9 @@ type Rules = {
 /** A draft that is valid. `input` is what the schema was given, if there is a schema. */
 type Trial = { readonly draft: Draft; readonly input: unknown; readonly read: () => unknown };
 
+/** `ownCause` marks a fault that the live config has found, and not the schema. */
+type Issue = SchemaIssue & { readonly ownCause?: string };
+
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Each trial validates the whole object, so these limit how long one change can block. */
@@ -112,7 +110,8 @@ export class LiveValues {
   readonly #table: LiveTable;
   /** The newest values that are not in the table: new ones, and those that were rejected. */
   #pending = new Map<string, Stored | undefined>();
-  readonly #misplaced = new Map<string, string>();
+  /** Whether stored values have been accepted, so that there are last valid ones to keep. */
+  #hasStarted = false;
   readonly #defaults: Fields;
   /** The index of each name in the defaults. */
   readonly #defaultOrder: ReadonlyMap<string, number>;
@@ -130,7 +129,7 @@ export class LiveValues {
     this.#rules = rules;
     this.#shape = new SchemaShape(schema);
     this.#table = new LiveTable({ prefixes, merge, unwrap: wrapping?.unwrap, place });
-    this.#defaults = merged(defaults, [], 0, false);
+    this.#defaults = merged(defaults, []);
     if (schema === undefined) frozen(this.#defaults);
     this.#defaultOrder = new Map(Object.keys(this.#defaults).map((name, index) => [name, index]));
   }
@@ -140,47 +139,44 @@ export class LiveValues {
     return this.#table;
   }
 
-  /**
-   * The keys that do not set the property that they are evidently meant for, each with the reason.
-   */
-  get misplaced(): ReadonlyMap<string, string> {
-    return this.#misplaced;
+  /** Validates and publishes the defaults alone. Call it before `take`. */
+  acceptDefaults(): Acceptance {
+    const acceptance = this.accept();
+    this.#hasStarted = false;
+    return acceptance;
   }
 
   /** Records the newest values. With `isWhole`, all other keys are deleted. */
   take(changes: KeyChanges, isWhole: boolean): void {
     const { stored } = this.#table;
-    if (isWhole) {
-      this.#pending = new Map([...stored.keys()].map((key) => [key, undefined]));
-      this.#misplaced.clear();
-    }
+    if (isWhole) this.#pending = new Map([...stored.keys()].map((key) => [key, undefined]));
 
     const pending = this.#pending;
     for (const [key, value] of changes) {
-      if (value === undefined) {
-        if (stored.has(key)) pending.set(key, undefined);
-        else pending.delete(key);
-        this.#misplaced.delete(key);
-        continue;
-      }
-      pending.set(key, { value, position: positionOf(key) });
-      const misplacement = this.#misplacementOf(key);
-      if (misplacement !== undefined) this.#misplaced.set(key, misplacement);
+      if (value !== undefined) pending.set(key, { value, position: positionOf(key) });
+      else if (stored.has(key)) pending.set(key, undefined);
+      else pending.delete(key);
     }
   }
 
   /**
-   * Accepts as many of the newest values as the schema allows. It reverts keys to their last valid
+   * The first values are accepted together or not at all, because only a default or an earlier layer
+   * could stand in for one. That includes those that the caller could not read (`hasGaps`).
+   *
+   * Later, it accepts as many of the newest values as it can. It reverts keys to their last valid
    * values until the object is valid, and then restores those that were not at fault.
    */
-  accept(writtenAt?: ReadonlyMap<string, number>): Acceptance {
+  accept(writtenAt?: ReadonlyMap<string, number>, hasGaps = false): Acceptance {
     const newest: Edits = this.#pending;
     const rejected = new Map<string, readonly SchemaIssue[]>();
     const without = (edits: Edits, keys: readonly string[]) =>
       withKeys(edits, keys, (key) => this.#table.stored.get(key));
     let edits = newest;
     let checked = this.#check(edits);
-    const issuesOfNewest = checked.ok ? [] : checked.error.issues;
+    const issuesOfNewest = checked.ok ? [] : checked.error;
+    if (!this.#hasStarted && (hasGaps || !checked.ok))
+      return { published: null, rejected: this.#explain(issuesOfNewest, newest) };
+
     for (;;) {
       if (checked.ok) {
         const uncovering = this.#uncovering(edits, new Set(rejected.keys()));
@@ -190,13 +186,12 @@ export class LiveValues {
         checked = this.#check(edits);
         continue;
       }
-      const { error } = checked;
       const changed = this.#changedKeys(edits);
       // The issues of the trials are about values that were reverted here, and may be valid.
       if (changed.length === 0)
         return { published: null, rejected: this.#explain(issuesOfNewest, newest) };
 
-      const blamed = this.#blame(error.issues, changed, edits, writtenAt);
+      const blamed = this.#blame(checked.error, changed, edits, writtenAt);
       for (const [key, issues] of blamed) rejected.set(key, issues);
       edits = without(edits, [...blamed.keys()]);
       checked = this.#check(edits);
@@ -224,6 +219,7 @@ export class LiveValues {
     }
 
     const published = this.#commit(valid);
+    this.#hasStarted = true;
     this.#pending = new Map([...rejected.keys()].map((key) => [key, newest.get(key)]));
     return {
       published,
@@ -239,59 +235,17 @@ export class LiveValues {
     writtenAt: ReadonlyMap<string, number> | undefined,
   ): ReadonlyMap<string, readonly SchemaIssue[]> {
     const named = this.#issuesByKey(issues, changed, edits);
-    const without = (keys: readonly string[]) =>
-      this.#check(withKeys(edits, keys, (key) => this.#table.stored.get(key)));
-    const isSuspect = (key: string) => {
-      const trial = without([key]);
-      return trial.ok || trial.error.issues.length < issues.length;
-    };
-    const revisionOf = (key: string) => writtenAt?.get(key) ?? Number.MAX_SAFE_INTEGER;
-    const byAge = changed.toSorted((a, b) => revisionOf(a) - revisionOf(b));
-    const lowest = this.#lowestLayerOf(changed);
-    const overrides = byAge.filter((key) => this.#layerOf(key) > lowest);
-    // If the named keys explain every issue, only a key in a later layer can be the better choice.
-    const lowestNamed = this.#lowestLayerOf([...named.keys()]);
-    const candidates =
-      named.size > 1 && overrides.length > 0 && without([...named.keys()]).ok
-        ? overrides.filter((key) => named.has(key) || this.#layerOf(key) > lowestNamed)
-        : overrides;
+    if (named.size > 0) return named;
 
     // A rule on the whole object names no key. Blaming the latest write first makes a program that
-    // restarts agree with those that saw the writes one by one. Any other rule may name the wrong
-    // key: if `prod/db/min` exceeds the maximum in `base/db`, the issue is about `db`.
-    const suspect =
-      named.size === 0
-        ? byAge.slice(-suspectsMax).reverse().find(isSuspect)
-        : this.#likeliest(candidates, named).find((key) => without([key]).ok);
-    if (suspect !== undefined) return new Map([[suspect, named.get(suspect) ?? issues]]);
-
-    // The lowest layer is not at fault if it is valid without its overrides.
-    const liable = new Set(overrides.length > 0 && without(overrides).ok ? overrides : byAge);
-    const blamed = [...named].filter(([key]) => liable.has(key));
-    return new Map(blamed.length > 0 ? blamed : [...liable].map((key) => [key, issues]));
-  }
-
-  /**
-   * Picks the keys that are worth a trial: the `named` ones, those in the same map, and then the
-   * newest. Returns them from the last layer down.
-   */
-  #likeliest(byAge: readonly string[], named: ReadonlyMap<string, unknown>): readonly string[] {
-    const mapOf = (key: string) => locate(this.#rules.prefixes, key).name.split("/")[0];
-    const maps = new Set([...named.keys()].map(mapOf));
-    const rankOf = (key: string) => Number(named.has(key)) + Number(maps.has(mapOf(key)));
-    return byAge
-      .toSorted((a, b) => rankOf(a) - rankOf(b))
-      .slice(-suspectsMax)
-      .sort((a, b) => this.#layerOf(a) - this.#layerOf(b))
-      .reverse();
-  }
-
-  #lowestLayerOf(keys: readonly string[]): number {
-    return keys.reduce((least, key) => Math.min(least, this.#layerOf(key)), Infinity);
-  }
-
-  #layerOf(key: string): number {
-    return locate(this.#rules.prefixes, key).layer;
+    // was away agree with those that saw the writes one by one.
+    const revisionOf = (key: string) => writtenAt?.get(key) ?? Number.MAX_SAFE_INTEGER;
+    const byAge = changed.toSorted((a, b) => revisionOf(a) - revisionOf(b));
+    const suspect = byAge.slice(-suspectsMax).findLast((key) => {
+      const trial = this.#check(withKeys(edits, [key], () => this.#table.stored.get(key)));
+      return trial.ok || trial.error.length < issues.length;
+    });
+    return new Map((suspect === undefined ? byAge : [suspect]).map((key) => [key, issues]));
   }
 
   /**
@@ -322,14 +276,67 @@ export class LiveValues {
     return found;
   }
 
-  #check(edits: Edits): Result<Trial, InvalidValue> {
+  #check(edits: Edits): Result<Trial, readonly Issue[]> {
     const { schema, merge } = this.#rules;
     const draft = this.#table.draft(edits);
-    if (schema === undefined)
+    const conflicts = [...draft.layers.conflicts];
+    const combine = (base: unknown, { named, value }: Row): unknown => {
+      const fields = merge === undefined ? droppedFields(base, value, named.name) : [];
+      if (fields.length > 0) conflicts.push({ key: named.key, fields });
+      return merge === "deep" ? mergeDeeply(base, value) : value;
+    };
+    if (schema === undefined) {
+      if (merge === undefined)
+        for (const row of draft.changes.values())
+          if (row !== undefined) combine(at(this.#defaults, row.path), row);
+      const issues = [...conflicts.map(issueOf), ...this.#misplacedIn(draft)];
+      if (issues.length > 0) return err(issues);
       return ok({ draft, input: undefined, read: readerOf(this.#defaults, draft.version) });
-    const input = merged(this.#defaults, draft.version.rows(), 0, merge === "deep");
+    }
+
+    const input = merged(this.#defaults, draft.version.rows(), combine);
     const checked = checkValueNow(schema, input);
-    return checked.ok ? ok({ draft, input, read: constant(checked.value) }) : checked;
+    const misplaced = this.#misplacedIn(draft);
+    if (misplaced.length > 0)
+      return err([...misplaced, ...(checked.ok ? [] : checked.error.issues)]);
+    if (conflicts.length > 0) {
+      // The rule does not matter if the schema strips the fields, or if other keys set them.
+      const deep = checkValueNow(schema, this.#deepInputOf(draft));
+      if (!deep.ok && !checked.ok) return err(deep.error.issues);
+      if (!deep.ok || !checked.ok || !isEqual(deep.value, checked.value))
+        return err(conflicts.map(issueOf));
+    }
+    return checked.ok
+      ? ok({ draft, input, read: constant(checked.value) })
+      : err(checked.error.issues);
+  }
+
+  /** What the schema would be given with `merge: "deep"`. */
+  #deepInputOf({ layers, version }: Draft): Fields {
+    const overlapping = [...layers.overlaps.values()].flatMap(({ members }) => members);
+    const { names } = new Layers(this.#rules.prefixes, "deep").merge(
+      overlapping.map(({ key, value }) => [key, value]),
+    );
+    const placed = [...names.values()].map((named) => this.#place(named, new Map()));
+    const all = [...version.rows(), ...placed.filter(({ path }) => path.length > 0)];
+    return merged(this.#defaults, all, (base, { value }) => mergeDeeply(base, value));
+  }
+
+  /** A key that misses the field that it names would leave that field's default in use. */
+  #misplacedIn({ layers, changes }: Draft): readonly Issue[] {
+    const declared = { shape: this.#shape, defaults: this.#defaults };
+    const issues: Issue[] = [];
+    for (const [name, row] of changes) {
+      if (row === undefined || row.path.length === 0) continue;
+      const message = whyMisplaced(row.named, declared);
+      if (message === undefined) continue;
+      // The merge of the layers may have put the value into a stored map.
+      const path = name.split("/");
+      const field = at(layers.names.get(path[0] ?? "")?.value, path.slice(1));
+      if (path.length === 1 || !this.#isSame(field, row.named.value))
+        issues.push({ path, message, ownCause: message });
+    }
+    return issues;
   }
 
   /** Without a schema, the value is the final one: merged into its default, and frozen. */
@@ -354,12 +361,12 @@ export class LiveValues {
     if (hasSchema) frozen(trial.read());
     const changed = this.#changedKeys(draft.edits);
     const rankOf = (name: string) => this.#defaultOrder.get(name) ?? this.#defaultOrder.size;
-    const differences = [...this.#table.namesAffected(changed, draft)]
-      .sort((a, b) => rankOf(a) - rankOf(b))
-      .map((name) =>
-        hasSchema ? this.#outputDifference(name, trial) : this.#rowDifference(name, draft),
-      )
-      .filter((difference) => difference !== undefined);
+    const names = [...this.#table.namesAffected(changed, draft)].sort(
+      (a, b) => rankOf(a) - rankOf(b),
+    );
+    const differences = hasSchema
+      ? this.#outputDifferences(names, trial)
+      : names.flatMap((name) => this.#rowDifference(name, draft) ?? []);
 
     // Keep the object's identity while nothing changes.
     const read = differences.length > 0 ? trial.read : (this.#shown?.read ?? trial.read);
@@ -371,12 +378,7 @@ export class LiveValues {
       }
     this.#shown = { input, read };
     this.#table.commit(draft);
-    return {
-      read,
-      differences,
-      hasChanged: changed.length > 0,
-      dropWarning: this.#table.dropWarning(draft),
-    };
+    return { read, differences, hasChanged: changed.length > 0 };
   }
 
   #rowDifference(name: string, { changes }: Draft): LiveDifference | undefined {
@@ -392,12 +394,22 @@ export class LiveValues {
     return row === undefined ? at(this.#defaults, [name]) : row.value;
   }
 
-  /** Compares the schema's inputs, because its output may be of any type. */
-  #outputDifference(name: string, { input, read }: Trial): LiveDifference | undefined {
-    const path = this.#shape.pathOf(name);
-    return this.#isSame(at(this.#shown?.input, path), at(input, path))
-      ? undefined
-      : { name, before: at(this.#shown?.read(), path), after: at(read(), path) };
+  /** A transform can move a name, whose `before` and `after` are then both undefined. */
+  #outputDifferences(names: readonly string[], { input, read }: Trial): readonly LiveDifference[] {
+    const [shown, output] = [this.#shown?.read(), read()];
+    const all: LiveDifference[] = [];
+    const visible: LiveDifference[] = [];
+    for (const name of names) {
+      const path = this.#shape.pathOf(name);
+      if (this.#isSame(at(this.#shown?.input, path), at(input, path))) continue;
+      const [before, after] = [at(shown, path), at(output, path)];
+      all.push({ name, before, after });
+      const isMoved =
+        after === undefined && this.#shape.readsAt(path.slice(0, -1)).has(path.at(-1) ?? "");
+      if (isMoved || !isEqual(before, after)) visible.push({ name, before, after });
+    }
+    if (all.length === 0 || isEqual(shown, output)) return [];
+    return visible.length > 0 ? visible : all;
   }
 
   /** Lists the keys that `edits` changes, in their order, and then those that it deletes. */
@@ -410,26 +422,6 @@ export class LiveValues {
       [...edits.keys()].filter((key) => edits.get(key) === undefined),
     );
     return [...written, ...deleted].map(({ key }) => key);
-  }
-
-  /** Returns the reason if a key does not set the property that it is evidently meant for. */
-  #misplacementOf(key: string): string | undefined {
-    const { prefixes, schema, defaults } = this.#rules;
-    const { layer, name } = locate(prefixes, key);
-    const prefix = prefixes[layer] ?? "";
-    const isDeclared = (property: string) =>
-      at(defaults, [property]) !== undefined || this.#shape.readsAt([]).has(property);
-    if (!name.includes("/") || isDeclared(name)) return undefined;
-
-    if (name.startsWith("/") && /[^/]$/.test(prefix)) {
-      const meant = name.slice(1);
-      return isDeclared(meant) || this.#shape.pathOf(meant).length > 1
-        ? `the prefix "${prefix}" lacks its slash, so ${key} does not set ${meant}; use "${prefix}/"`
-        : undefined;
-    }
-    return schema === undefined && at(defaults, name.split("/")) !== undefined
-      ? `${key} does not set a nested default; pass a nested schema, or name the default "${name}"`
-      : undefined;
   }
 
   #isSame(a: unknown, b: unknown): boolean {
@@ -484,16 +476,28 @@ export class LiveValues {
         key: undefined,
         name: pathOf(issue).map(String).join("/"),
         detail: detailOf([issue]),
-        cause: this.#shape.causeOf(issue),
+        cause: this.#causeOf(issue),
       }));
     return [...[...byKey].map(([key, own]) => this.#rejectionOf(key, own)), ...others];
   }
 
   #rejectionOf(key: string, issues: readonly SchemaIssue[]): Rejection {
     const { name } = locate(this.#rules.prefixes, key);
-    const causes = issues.slice(0, causesMax).map((issue) => this.#shape.causeOf(issue));
+    const causes = issues.slice(0, causesMax).map((issue) => this.#causeOf(issue));
     return { key, name, detail: detailOf(issues), cause: causes.join("; ") };
   }
+
+  #causeOf(issue: Issue): string {
+    return issue.ownCause ?? this.#shape.causeOf(issue);
+  }
+}
+
+function issueOf(conflict: Conflict): Issue {
+  return {
+    path: conflict.fields[0]?.split("/") ?? [],
+    message: `${describeConflict(conflict)}; ${mergeChoices}`,
+    ownCause: `a map lacks fields of the values that it overrides; ${mergeChoices}`,
+  };
 }
 
 /** The key that supplies `name` or the map around it, or "" if there is none. */
@@ -514,7 +518,7 @@ function withKeys(
 function readerOf(defaults: Fields, version: Version): () => unknown {
   let value: Fields | undefined;
   return () => {
-    value ??= Object.freeze(merged(defaults, version.rows(), 0, false));
+    value ??= Object.freeze(merged(defaults, version.rows()));
     return value;
   };
 }
@@ -524,36 +528,27 @@ function constant(value: unknown): () => unknown {
 }
 
 /** Returns a copy of `base` with each value set at its path from `depth` on. Later ones win. */
-function merged(
+function merged<Each extends Placement>(
   base: unknown,
-  placed: readonly Placement[],
-  depth: number,
-  isDeep: boolean,
+  placed: readonly Each[],
+  combine?: (earlier: unknown, each: Each) => unknown,
+  depth = 0,
 ): Fields {
   // It gets its prototype last, so that `__proto__` is a name like any other.
   const fields: Record<string, unknown> = Object.create(null);
   if (typeof base === "object" && !Array.isArray(base)) Object.assign(fields, base);
-  const nested = new Map<string, Placement[]>();
+  const nested = new Map<string, Each[]>();
   for (const each of placed) {
     const name = each.path[depth] ?? "";
     if (each.path.length === depth + 1) {
-      fields[name] = isDeep ? mergeDeeply(fields[name], each.value) : each.value;
+      fields[name] = combine === undefined ? each.value : combine(fields[name], each);
       if (nested.size > 0) nested.delete(name);
     } else if (nested.has(name)) nested.get(name)?.push(each);
     else nested.set(name, [each]);
   }
-  for (const [name, inner] of nested) fields[name] = merged(fields[name], inner, depth + 1, isDeep);
+  for (const [name, inner] of nested)
+    fields[name] = merged(fields[name], inner, combine, depth + 1);
   return Object.setPrototypeOf(fields, Object.prototype);
-}
-
-function at(root: unknown, path: readonly string[]): unknown {
-  return path.reduce<unknown>(
-    (found, name) =>
-      typeof found === "object" && found !== null && Object.hasOwn(found, name)
-        ? (found as Readonly<Record<string, unknown>>)[name]
-        : undefined,
-    root,
-  );
 }
 
 /** `Object.isFrozen` says nothing about the fields: zod's `.readonly()` freezes only one level. */

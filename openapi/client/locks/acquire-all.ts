@@ -1,12 +1,13 @@
 /** Acquires several locks. The cluster queues the set, and grants all of its locks or none. */
 import type { Result } from "../result.ts";
-import { type AcquireError, type AcquireOptions, acquireHold, type Shared } from "./acquire.ts";
+import { type AcquireError, acquireHold, type Shared } from "./acquire.ts";
+import type { AcquireOptions } from "./acquire-options.ts";
 import type { Hold } from "./hold.ts";
 
 /** Options of `locks.acquireAll`, and of `locks.using` with several names. */
 export type AcquireAllOptions = Pick<
   AcquireOptions,
-  "ttlMs" | "waitMs" | "owner" | "renewForMs" | "signal"
+  "ttlMs" | "waitMs" | "timeoutMs" | "owner" | "renewForMs" | "signal"
 >;
 
 /**
@@ -21,7 +22,6 @@ export function acquireAll(
   options: AcquireAllOptions,
 ): Promise<Result<HoldOfAll, AcquireError>> {
   const names = [...new Set(Array.from(given, String))];
-  const waitMs = Number(options.waitMs ?? 0);
-  const acquired = acquireHold(shared, names[0] ?? "", { ...options, waitMs }, names);
+  const acquired = acquireHold(shared, names[0] ?? "", options, names);
   return acquired as Promise<Result<HoldOfAll, AcquireError>>;
 }

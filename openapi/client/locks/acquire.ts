@@ -6,67 +6,20 @@ import { type Clock, elapsedMs, type Moment, momentOf } from "../environment.ts"
 import { aborted, type ClientError, type LockLost, type ProblemOf } from "../errors.ts";
 import { checkedOption, defined, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
+import type { AcquireOptions, ObservedOptions } from "./acquire-options.ts";
 import { promptly } from "./cleanup.ts";
 import type { ContendedLocks } from "./contention.ts";
 import { markShared } from "./fences.ts";
 import { Hold, lossFrom } from "./hold.ts";
 import { type AcquireRequest, releaseGrant, requestAcquire, withFences } from "./lock-request.ts";
 import { Renewer, renewalIntervalMs, safetyMarginMs, slowRenewalMs } from "./renewer.ts";
+import { findHolder, timeoutTextOf, waitTimeout } from "./wait-timeout.ts";
 import { withdraw } from "./withdrawals.ts";
 
-/** Options of `locks.acquire` and `locks.using`. */
-export type AcquireOptions = {
-  /**
-   * The lease TTL in milliseconds, from 500 to 86,400,000: how long the lock stays held after its
-   * holder crashes. The lease is renewed every third of its TTL, and a little more often if the TTL
-   * is under 5 seconds.
-   */
-  readonly ttlMs: number;
-  /**
-   * The maximum time to wait in the queue, in milliseconds. Default: 0, which tries once. If the
-   * waiter's lease is not renewed for a whole TTL, it loses its position and rejoins at the back
-   * for the remaining time. If the client's `token` is a function and stops being accepted, the
-   * wait continues for up to two minutes, until that function returns a new one.
-   */
-  readonly waitMs?: number;
-  /**
-   * A descriptive label for the holder, shown when the lock is inspected. At most 256 bytes.
-   * Default: the host name and process ID.
-   */
-  readonly owner?: string;
-  /**
-   * The maximum number of concurrent holders, including this one, from 1 to 100. Default: 1, an
-   * exclusive lock. The lock is granted only if every current holder's limit also allows one more.
-   * For a read-write lock, writers pass 1 and readers pass 100. If every client passes 3, the lock
-   * is a semaphore.
-   *
-   * Fencing tokens do not order concurrent holders, so use `fencedPostgres` and `fencedRedis` only
-   * with exclusive locks.
-   */
-  readonly limit?: number;
-  /**
-   * Makes the lock reentrant for one unit of work. Use a random value. While the lock is held with
-   * this key, another acquire with the same key gets the same fencing token immediately, in any
-   * process of the same principal. The lock is free once all of these holds are released.
-   */
-  readonly reentryKey?: string;
-  /**
-   * If this hold ends without a release, the lock is not granted again for this many milliseconds,
-   * from 1 to 60,000. Use it for resources that cannot check fencing tokens.
-   */
-  readonly lockDelayMs?: number;
-  /**
-   * Stop renewing after this many milliseconds, so that the hold expires within its TTL. Use it for
-   * work that may hang. Default: renew until released.
-   */
-  readonly renewForMs?: number;
-  /**
-   * Cancels the acquisition: leaves the queue, or releases a lock that was just granted. The call
-   * waits at most 250 ms for that, even during an outage, so use `AbortSignal.timeout` for a
-   * deadline. It does not end a hold, but `using` then waits only that long for its release.
-   */
-  readonly signal?: AbortSignal;
-};
+const ttlMsDefault = 15_000;
+
+/** After `timeoutMs`: the time for the cluster's verdict, and again for one more request. */
+export const overtimeMs = 200;
 
 /**
  * The errors of an acquisition, such as `lock_held`, `wait_timeout` and `aborted`. `lease_gone`
@@ -119,11 +72,14 @@ type Target = Pick<AcquireRequest, "name" | "names">;
 /** One acquire, from its first request until it has the lock or has left the queue. */
 class Waiter {
   readonly #shared: Shared;
-  readonly #options: AcquireOptions;
+  readonly #options: ObservedOptions;
+  readonly #ttlMs: number;
   readonly #clock: Clock;
   readonly #waitMs: number;
   readonly #beganAt: Moment;
   readonly #deadlineMs: number;
+  /** With `timeoutMs`, also the requests that follow the wait end by this time. */
+  readonly #endsAtMs: number;
   #request: AcquireRequest;
   /** A free lock needs no long poll, which over REST would take a request of its own. */
   #usesLongPolls: boolean;
@@ -131,19 +87,33 @@ class Waiter {
   #pollMs = 0;
   /** When the latest request that found the waiter queued was sent. Its grant cannot be earlier. */
   #queuedAt: Moment | undefined;
+  #ticket: number | undefined;
   #notifier: Notifier | undefined;
   #pauses = 0;
 
   constructor(shared: Shared, target: Target, options: AcquireOptions) {
     const { environment, requestTimeoutMs } = shared.transport.settings;
-    const { waitMs = 0 } = options;
-    checkedOption("waitMs", waitMs, { min: 0, max: timeMsMax });
+    const range = { min: 0, max: timeMsMax };
+    const given = options.timeoutMs ?? undefined;
+    const limitMs = given === undefined ? given : checkedOption("timeoutMs", Number(given), range);
+    const queueMs = checkedOption("waitMs", Number(options.waitMs ?? limitMs ?? 0), range);
+    const waitMs = Math.min(queueMs, limitMs ?? queueMs);
+    // No request can succeed in no time, so 0 only rules out waiting.
+    const timeoutMs = limitMs === 0 ? undefined : limitMs;
     this.#shared = shared;
     this.#options = options;
+    this.#ttlMs = options.ttlMs ?? ttlMsDefault;
     this.#clock = environment.clock;
     this.#waitMs = waitMs;
     this.#beganAt = momentOf(this.#clock);
-    this.#deadlineMs = this.#beganAt.monotonicMs + waitMs + requestTimeoutMs;
+
+    const callMs =
+      timeoutMs === undefined
+        ? waitMs + requestTimeoutMs
+        : Math.max(timeoutMs, waitMs > 0 ? waitMs + overtimeMs : 0);
+    this.#deadlineMs = this.#beganAt.monotonicMs + callMs;
+    this.#endsAtMs =
+      timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.#deadlineMs + overtimeMs;
     this.#request = this.#newRequest(target, Math.ceil(waitMs));
 
     this.#usesLongPolls = shared.contended.has(target.name);
@@ -157,6 +127,7 @@ class Waiter {
     return confirmHold(transport, grant, {
       notGrantedAt: this.#queuedAt ?? firstSentAt,
       deadlineMs: this.#deadlineMs,
+      endsAtMs: this.#endsAtMs,
       // Plain JavaScript may pass null, a string or a bigint.
       renewForMs: renewForMs === null ? undefined : Number(renewForMs),
       signal: this.#options.signal,
@@ -169,8 +140,10 @@ class Waiter {
     const { contended } = this.#shared;
     const { name } = this.#request;
     // Only the next request renews the lease, so it must follow well within the TTL.
-    const gapMsMax = this.#options.ttlMs / 4;
+    const gapMsMax = this.#ttlMs / 4;
     this.#queuedAt = sentAt;
+    this.#ticket = ticket;
+    this.#options.onQueued?.();
     this.#usesLongPolls = true;
     contended.add(name);
     if (elapsedMs(this.#clock, sentAt) >= Math.min(this.#pollMs / 2, gapMsMax)) return;
@@ -193,7 +166,7 @@ class Waiter {
     const { transport } = this.#shared;
     const isTokenLate =
       error.code === "unauthenticated" && this.#leftMs() >= 1 && transport.awaitsToken();
-    if (error.code !== "lease_gone" && !isTokenLate) return this.#leave(error);
+    if (error.code !== "lease_gone" && !isTokenLate) return this.#explain(await this.#leave(error));
     await this.#pause();
 
     // A rejected token leaves the queue position as it is.
@@ -206,7 +179,29 @@ class Waiter {
     if (isAborted(this.#options.signal, transport.closed)) return aborted(undefined, error.detail);
     this.#request = this.#newRequest(this.#request, leftMs);
     this.#queuedAt = undefined;
+    this.#ticket = undefined;
     return undefined;
+  }
+
+  /**
+   * Names the lock and its holder in a timeout. The cluster counts `waitMs` from when it queued the
+   * request, so `timeoutMs` can pass first. That is a timeout too, if the cluster responds.
+   */
+  async #explain(error: AcquireError): Promise<AcquireError> {
+    const ticket = error.code === "wait_timeout" ? error.ticket : this.#ticket;
+    const isCutShort =
+      error.code === "outcome_unknown" &&
+      ticket !== undefined &&
+      Number.isFinite(this.#endsAtMs) &&
+      this.#leftMs() < 1;
+    if (error.code !== "wait_timeout" && !isCutShort) return error;
+
+    const { name, names = [name] } = this.#request;
+    const limitMs = Math.min(1_000, this.#endsAtMs - this.#clock.monotonicMs());
+    const found = await findHolder(this.#shared.transport, names, limitMs, this.#options.signal);
+    if (isCutShort && !found.hasResponded) return error;
+    const detail = timeoutTextOf(names, this.#waitMs, found.holder);
+    return error.code === "wait_timeout" ? { ...error, detail } : waitTimeout(detail, ticket ?? 0);
   }
 
   /** Unless the cluster has ended the wait, it may still grant the lock, or have done so. */
@@ -217,7 +212,9 @@ class Waiter {
     contended.wakeNext(request.name);
     return withdraw(transport, error, {
       name: request.name,
-      resend: (timeoutMs) => requestAcquire(transport, { ...request, timeoutMs }),
+      idempotencyKey: request.idempotencyKey,
+      resend: (idempotencyKey, timeoutMs) =>
+        requestAcquire(transport, { ...request, idempotencyKey, timeoutMs }),
       isQueued:
         this.#queuedAt !== undefined && code !== "wait_timeout" && code !== "wait_cancelled",
       deadlineMs: this.#deadlineMs,
@@ -227,7 +224,7 @@ class Waiter {
 
   /** Requests the lock, or asks again what has become of the request. */
   ask(): ReturnType<typeof requestAcquire> {
-    const { ttlMs, signal } = this.#options;
+    const [ttlMs, { signal }] = [this.#ttlMs, this.#options];
     // A long poll lasts at most half a TTL, but at least a second. If a node hangs and does not
     // report a grant, the client then discovers that grant before its lease expires.
     const longPollMs = Math.min(this.#waitMs, Math.max(1_000, Math.min(25_000, ttlMs / 2)));
@@ -245,13 +242,18 @@ class Waiter {
   }
 
   #newRequest({ name, names }: Target, waitMs: number): AcquireRequest {
-    const { ttlMs, owner, limit, reentryKey, lockDelayMs } = this.#options;
+    const { owner, limit, reentryKey, lockDelayMs } = this.#options;
     const optional = { owner, limit, reentryKey, lockDelayMs } satisfies Record<
       OptionalField,
       unknown
     >;
     const idempotencyKey = this.#shared.transport.newIdempotencyKey();
-    return { name, names, idempotencyKey, body: { ttlMs, waitMs, ...defined(optional) } };
+    return {
+      name,
+      names,
+      idempotencyKey,
+      body: { ttlMs: this.#ttlMs, waitMs, ...defined(optional) },
+    };
   }
 
   #leftMs(): number {
@@ -269,6 +271,8 @@ export async function confirmHold(
   limits: {
     readonly notGrantedAt: Moment;
     readonly deadlineMs: number;
+    /** Limits even the one attempt that a late grant gets. */
+    readonly endsAtMs?: number;
     readonly renewForMs: number | undefined;
     readonly signal: AbortSignal | undefined;
     readonly notifier?: Notifier | undefined;
@@ -276,6 +280,7 @@ export async function confirmHold(
 ): Promise<Result<Hold, AcquireError>> {
   const { name, fence, storeId, leaseId, ttlMs } = granted;
   const { notGrantedAt, deadlineMs, renewForMs, signal } = limits;
+  const { endsAtMs: lastMs = Number.POSITIVE_INFINITY } = limits;
   const init = { name, fence, storeId, leaseId, ttlMs, renewForMs };
   const { clock } = transport.settings.environment;
   const giveUp = async () =>
@@ -296,7 +301,11 @@ export async function confirmHold(
   const receivedAtMs = clock.monotonicMs();
   const livesMs = ttlMs - safetyMarginMs(ttlMs);
   // A grant that arrives at the deadline still gets one attempt.
-  const timeoutMs = Math.min(livesMs, Math.max(deadlineMs - receivedAtMs, attemptTimeoutMs));
+  const timeoutMs = Math.min(
+    livesMs,
+    Math.max(deadlineMs - receivedAtMs, attemptTimeoutMs),
+    Math.max(0, lastMs - receivedAtMs),
+  );
   const renewer = new Renewer(transport, granted);
   const renewal = await renewer.confirm(timeoutMs, signal);
   // Closing the client aborts the renewal as well. No work has started, so the grant can be
@@ -308,7 +317,7 @@ export async function confirmHold(
   const isGone = renewal.error.code === "lease_not_found" || renewal.error.code === "store_changed";
   const reason = isGone ? "leaseGone" : "expired";
   // With a long TTL, the unused lock would long outlive this call.
-  const endsAtMs = Math.min(receivedAtMs + livesMs, clock.monotonicMs() + attemptTimeoutMs);
+  const endsAtMs = Math.min(receivedAtMs + livesMs, clock.monotonicMs() + attemptTimeoutMs, lastMs);
   if (reason === "expired")
     await promptly(transport, releaseGrant(transport, granted), signal, endsAtMs);
   const detail = `the lock was granted, but its lease could not be renewed in time: ${renewal.error.detail}`;

@@ -8,12 +8,14 @@ import {
   lastErrorIn,
   type ProblemOf,
   type WithResult,
+  type WorkFailed,
   withResult,
 } from "../errors.ts";
 import { defined, type ReadOptions, timeMsMax, type WriteOptions } from "../options.ts";
-import { err, ok, type Result } from "../result.ts";
+import { err, ok, type Result, type Succeeded } from "../result.ts";
 import { type ObserveOptions, openWatch, type WatchFailure } from "../watches/watch.ts";
-import type { AcquireError, AcquireOptions } from "./acquire.ts";
+import type { AcquireError } from "./acquire.ts";
+import type { AcquireOptions, ObservedOptions } from "./acquire-options.ts";
 import type { Hold } from "./hold.ts";
 import type { LockClient } from "./locks.ts";
 
@@ -21,9 +23,9 @@ import type { LockClient } from "./locks.ts";
 export type LeadOptions = {
   /**
    * The lease TTL in milliseconds, from 500 to 86,400,000: how long the election has no leader
-   * after the leader crashes. The lease is renewed every third of its TTL.
+   * after the leader crashes. The lease is renewed every third of its TTL. Default: 15,000.
    */
-  readonly ttlMs: number;
+  readonly ttlMs?: number;
   /**
    * The value that observers see while this candidate leads, such as its URL. At most 256 bytes.
    */
@@ -35,11 +37,14 @@ export type LeadOptions = {
   readonly signal?: AbortSignal;
 };
 
+type CampaignOptions = LeadOptions & Pick<AcquireOptions, "timeoutMs">;
+
 /**
  * The errors of `elections.lead` and `groups.join`. If `work` has returned after its lock was lost,
- * `result` is its latest such return value, because that work may be committed.
+ * `result` is its latest such return value, because that work may be committed. With `work_failed`,
+ * it is the failure that `work` returned.
  */
-export type LeadError<Value> = WithResult<AcquireError, Value>;
+export type LeadError<Value> = WithResult<AcquireError | WorkFailed, Value>;
 
 /** The current leader. Each new leader has a higher fencing token. */
 export type Leader = { readonly candidate: string | null; readonly fence: number };
@@ -61,11 +66,14 @@ export type ElectionClient = {
    * `hold.signal` aborts. If leadership is lost before `work` returns, the client campaigns again
    * and runs `work` again.
    *
-   * Resigns and resolves when `work` returns while this process still leads. Fails with `aborted` when
-   * `signal` aborts, and immediately for errors that a retry cannot fix, such as
-   * `permission_denied`. If the client's `token` is a function and stops being accepted, it fails
-   * only after two minutes without a new one. It warns of a lost leadership, and once of each error
-   * that it retries.
+   * Resigns and resolves when `work` returns while this process still leads. If `work` returns a
+   * failure then, the call fails with `work_failed`, as `locks.using` does. Fails with `aborted` when
+   * `signal` aborts.
+   *
+   * An error such as `permission_denied` fails the call only until the cluster has first accepted
+   * the candidate. From then on, the client warns once of each error and campaigns again. The
+   * exception is `unauthenticated` with a fixed `token`, which cannot become valid again. The client
+   * also warns of a lost leadership.
    *
    * If `work` throws an error of the SDK and leadership is lost, as after a rejected guarded write,
    * the client campaigns again too, and its warning names the error. Once `hold.signal` has aborted,
@@ -91,10 +99,11 @@ export type ElectionClient = {
     name: string,
     options: LeadOptions,
     work: (hold: Hold) => Value | Promise<Value>,
-  ) => Promise<Result<Value, LeadError<Value>>>;
+  ) => Promise<Result<Succeeded<Value>, LeadError<Value>>>;
   /**
    * Waits up to one day to become the leader, and returns the hold. Call `hold.release()` to
-   * resign. Unlike `lead`, it does not campaign again after losing leadership.
+   * resign. Unlike `lead`, it does not campaign again after an error or a loss. `timeoutMs`
+   * shortens the wait, as in `locks.acquire`.
    *
    * @example
    * ```ts
@@ -102,7 +111,10 @@ export type ElectionClient = {
    * await unwrap(hold.release());
    * ```
    */
-  readonly campaign: (name: string, options: LeadOptions) => Promise<Result<Hold, AcquireError>>;
+  readonly campaign: (
+    name: string,
+    options?: CampaignOptions,
+  ) => Promise<Result<Hold, AcquireError>>;
   /**
    * Changes the value that observers see for a leader or a group member, without a new election.
    * Fails with `not_holder` if the hold has ended.
@@ -147,9 +159,8 @@ export type ElectionClient = {
   readonly observe: (name: string, options?: ObserveOptions) => AsyncIterable<ElectionItem>;
 };
 
-/** Errors that a retry cannot fix. */
-const permanentErrors: ReadonlySet<string> = new Set([
-  "aborted",
+/** At the start, these mean that the program is set up wrongly. Later, they can be temporary. */
+const setupErrors: ReadonlySet<string> = new Set([
   "bad_response",
   "invalid_request",
   "method_not_allowed",
@@ -168,7 +179,7 @@ export function createElectionClient(transport: Transport, locks: LockClient): E
   return {
     lead: (name, options, work) =>
       lead({ transport, locks }, name, acquireOptionsOf(options), work),
-    campaign: (name, options) => locks.acquire(name, acquireOptionsOf(options)),
+    campaign: (name, options = {}) => locks.acquire(name, acquireOptionsOf(options)),
     proclaim: ({ name, leaseId, fence, storeId }, value, options = {}) =>
       mutate(transport, options, {
         operation: "proclaim",
@@ -196,7 +207,7 @@ async function lead<Value>(
   name: string,
   options: AcquireOptions,
   work: (hold: Hold) => Value | Promise<Value>,
-): Promise<Result<Value, LeadError<Value>>> {
+): Promise<Result<Succeeded<Value>, LeadError<Value>>> {
   const { clock, warn } = transport.settings.environment;
   const { closed } = transport.lifecycle.scope();
   // A job that is running by now must not extend the campaign into a shutdown.
@@ -204,9 +215,20 @@ async function lead<Value>(
   const warned = new Set<string>();
   let finished: { readonly result: Value } | undefined;
   const fail = (error: AcquireError) => err(finished ? withResult(error, finished.result) : error);
+  let wasAccepted = false;
+  const accept = (): void => {
+    for (const code of setupErrors) warned.delete(code);
+    wasAccepted = true;
+  };
+  const observed: ObservedOptions = { ...options, onQueued: accept };
+  const isFinal = (code: string): boolean =>
+    code === "aborted" ||
+    (code === "unauthenticated" && !transport.settings.rotatesToken) ||
+    (setupErrors.has(code) && !wasAccepted);
   for (let failures = 0; ; ) {
     let thrown = "";
-    const led = await locks.using(name, options, async (hold) => {
+    const led = await locks.using(name, observed, async (hold) => {
+      accept();
       try {
         return await work(hold);
       } catch (error) {
@@ -218,7 +240,8 @@ async function lead<Value>(
     });
     if (led.ok) return led;
     const { error } = led;
-    if (permanentErrors.has(error.code)) return fail(error);
+    if (error.code === "work_failed") return err(error);
+    if (isFinal(error.code)) return fail(error);
     if ("result" in error) finished = { result: error.result as Value };
 
     // These outcomes do not mean that the cluster is out of reach, so they reset the backoff.
@@ -245,8 +268,13 @@ function nameOf(error: unknown): string {
   return [name, code].filter((part) => typeof part === "string").join(" ");
 }
 
-function acquireOptionsOf({ ttlMs, candidate, signal }: LeadOptions): AcquireOptions {
-  return { ttlMs, waitMs: timeMsMax, ...defined({ owner: candidate, signal }) };
+function acquireOptionsOf({
+  ttlMs,
+  candidate,
+  signal,
+  timeoutMs,
+}: CampaignOptions): AcquireOptions {
+  return { waitMs: timeMsMax, ...defined({ ttlMs, owner: candidate, signal, timeoutMs }) };
 }
 
 async function* observe(

@@ -2,7 +2,7 @@ import { pagesOf } from "../connection/calls.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { ClientError, ProblemOf } from "../errors.ts";
 import { defined, type ReadOptions } from "../options.ts";
-import { ok, type Result } from "../result.ts";
+import { ok, type Result, type Succeeded } from "../result.ts";
 import { type ObserveOptions, openWatch, type WatchFailure } from "../watches/watch.ts";
 import type { ElectionClient, LeadError, LeadOptions } from "./elections.ts";
 import type { Hold } from "./hold.ts";
@@ -74,7 +74,7 @@ export type GroupClient = {
     group: string,
     options: JoinOptions,
     work: (hold: Hold) => Value | Promise<Value>,
-  ) => Promise<Result<Value, LeadError<Value>>>;
+  ) => Promise<Result<Succeeded<Value>, LeadError<Value>>>;
   /**
    * Lists the current members, ordered by name.
    *

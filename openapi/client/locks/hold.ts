@@ -1,5 +1,5 @@
 import type * as wire from "../../generated/types.ts";
-import { conditionOrTtlIn } from "../arguments/option-names.ts";
+import { checkCallOptions } from "../arguments/signatures.ts";
 import { Listeners } from "../base/listeners.ts";
 import { oneLine } from "../base/one-line.ts";
 import { onAbort } from "../base/signals.ts";
@@ -321,7 +321,7 @@ export class Hold {
   async verify(
     options: CallOptions = {},
   ): Promise<Result<wire.LockVerified, ProblemOf<"verifyLock"> | ClientError>> {
-    this.#warnOfUnknown("hold.verify", options);
+    checkCallOptions("hold.verify", options);
     const verified = await verifyFence(this.#transport, this, options);
     if (!verified.ok && verified.error.code === "not_holder")
       this.#end(lossFrom(verified.error, "notHolder", "the lock is free or has another holder"));
@@ -344,7 +344,11 @@ export class Hold {
    * ```
    */
   release(options: CallOptions = {}): Promise<Result<wire.LockReleased, ReleaseError>> {
-    this.#warnOfUnknown("hold.release", options);
+    try {
+      checkCallOptions("hold.release", options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
     const ending = { reason: "released", detail: "the hold was released" } as const;
     this.#stoppedBy ??= ending;
     this.#announceEnd(ending);
@@ -369,14 +373,6 @@ export class Hold {
       keepReleasing(this.#transport, this, this.#releaseKey, released.error);
     this.#isReleasingLater = true;
     return released;
-  }
-
-  #warnOfUnknown(method: string, options: CallOptions): void {
-    const option = conditionOrTtlIn(options);
-    if (option !== undefined)
-      this.#transport.settings.environment.warn?.(
-        `${method} does not support the option ${JSON.stringify(option)}. It supports timeoutMs, signal.`,
-      );
   }
 
   #onRenewed({ releaseAsked }: wire.LeaseRenewed): void {

@@ -5,6 +5,7 @@ import type { Link, WatchMessage } from "../connection/link.ts";
 import { wireTimeoutMs } from "../connection/retries.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { Clock } from "../environment.ts";
+import { partlyReadable } from "../errors.ts";
 import { type Confirmations, confirmationsOf } from "./confirmations.ts";
 import type { Reporter, Seen } from "./reports.ts";
 
@@ -34,6 +35,8 @@ export type SessionOptions = {
   readonly transport: Transport;
   /** What to watch, from the cursor on. */
   readonly request: () => Omit<wire.WatchOpen, "watchId">;
+  /** See `WatchOptions.whole`. */
+  readonly isWhole: boolean;
   readonly signal: AbortSignal;
   /** How long the node may be silent before a watch that is not current leaves it. */
   readonly silentMsMax: () => number;
@@ -170,6 +173,11 @@ export class WatchSession {
       link.heard();
       if (this.isClosed) return;
       if (!ack.ok) return this.#reject(ack.error);
+      if (ack.narrowed && this.#options.isWhole) {
+        const prefixes = request.targets.flatMap((one) => ("prefix" in one ? [one.prefix] : []));
+        const { code, detail } = partlyReadable(...prefixes);
+        return this.#reject({ watchId, code, detail });
+      }
       if (this.#phase === "opening") this.#phase = "catchingUp";
       this.#push({ kind: "opened", startRevision: ack.startRevision });
       this.#confirmations?.plan(watchId, undefined);

@@ -74,11 +74,8 @@ export function nextSteps(record: ChangeRecord): readonly string[] {
   return [
     "",
     merges
-      ? `To keep the later changes, its proposer runs: ${command("refresh")} --merge`
+      ? `To keep the later changes, its proposer runs: ${command("refresh")}`
       : `To keep the later changes, its proposer merges them and uses --amend ${record.id}.`,
-    ...(merges
-      ? []
-      : [`To propose the same values again, its proposer runs: ${command("refresh")}`]),
     `To approve it and overwrite the later changes: ${command("approve")}`,
   ];
 }

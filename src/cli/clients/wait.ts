@@ -11,11 +11,12 @@ import {
 } from "../../isomorphic/doctor/client-list.ts";
 import { timeLimitSignal } from "../../system/time-limit.ts";
 import { exitOf } from "../terminal/exit-codes.ts";
+import { startOf, unreplaced } from "./replacements.ts";
 
-/** `disconnected`: it was behind, and has not reported again on any node. */
+/** `disconnected`: it has vanished without closing, and has not reported again on any node. */
 export type AwaitedClient = ConnectedClient & { readonly disconnected?: true };
 
-export type Progress = Omit<ClientList, "items"> & {
+export type Progress = Omit<ClientList, "items" | "departed"> & {
   /** One for each client, the most urgent first. */
   readonly items: readonly AwaitedClient[];
   /**
@@ -34,25 +35,54 @@ const periodMs = 250;
 
 /** Remembers each client from one list to the next, because a client that moves is in neither. */
 export class ClientTracker {
-  readonly #reporting = new Map<string, AwaitedClient>();
+  /** The last row of each client that has reported. With `departure`, it is not connected. */
+  readonly #reporting = new Map<string, ConnectedClient>();
+  /** The earliest start of each client. One that does not send its age seems new when it reconnects. */
+  readonly #startsMs = new Map<string, number>();
   #hasUnlisted: boolean | undefined;
 
   /** `elapsedMs` is the time from the first list to the request for this one. */
-  update(list: ClientList, elapsedMs: number): Progress {
+  update({ departed = [], ...list }: ClientList, elapsedMs: number): Progress {
     this.#hasUnlisted ??= list.missing.length > 0;
+    for (const client of [...list.items, ...departed])
+      this.#startsMs.set(client.id, this.#startOf(client));
+
+    // A node that has stopped cannot say how its clients left.
+    const departure = { atMs: Date.now(), closed: false };
     for (const [id, client] of this.#reporting)
-      if (client.state === "behind") this.#reporting.set(id, { ...client, disconnected: true });
+      if (isUnconfirmed(client)) this.#reporting.set(id, { departure, ...client });
+
+    // A node may notice the end of a connection only after its client has used a later one.
+    for (const client of departed)
+      if (client.connectedAtMs >= (this.#reporting.get(client.id)?.connectedAtMs ?? 0))
+        this.#reporting.set(client.id, client);
 
     const listed = distinctClients(list);
     for (const client of listed) {
-      // An unknown client with a revision has reported that it cannot tell. Waiting would not help.
+      // An unknown client with a revision has reported that it cannot tell.
       const isReporting = client.state !== "unknown" || client.revision !== null;
       if (isReporting && !this.#lacksWatches(client)) this.#reporting.set(client.id, client);
     }
 
-    const unknown = listed.filter(({ id }) => !this.#reporting.has(id));
-    const items = [...this.#reporting.values(), ...unknown].sort(byUrgency);
+    const known = [...this.#reporting.values()].map((one) => ({
+      ...one,
+      startedAtMs: this.#startOf(one),
+    }));
+    const present = known.filter((one) => one.departure === undefined);
+    const lost = unreplaced(known);
+    const awaited = new Set([...present, ...lost].map(({ id }) => id));
+    const items = [
+      ...present.map(
+        (one): AwaitedClient => (isUnconfirmed(one) ? { ...one, state: "behind" } : one),
+      ),
+      ...lost.map((one): AwaitedClient => ({ ...one, state: "behind", disconnected: true })),
+      ...listed.filter(({ id, state }) => state === "unknown" && !awaited.has(id)),
+    ].sort(byUrgency);
     return { ...list, items, result: this.#resultOf(items[0], elapsedMs) };
+  }
+
+  #startOf(client: ConnectedClient): number {
+    return Math.min(startOf(client), this.#startsMs.get(client.id) ?? Number.POSITIVE_INFINITY);
   }
 
   /** After a move, one live config can be current before another has reopened its watch. */
@@ -67,6 +97,11 @@ export class ClientTracker {
     if (state === "unknown") return "no_reports";
     return state === "current" && this.#hasUnlisted && elapsedMs < moveMs ? "unlisted" : state;
   }
+}
+
+/** For a client that reports. */
+function isUnconfirmed({ state }: ConnectedClient): boolean {
+  return state === "behind" || state === "unknown";
 }
 
 type WaitOptions = {

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import type { ClientTls } from "../../../openapi/client/connection/host-fetch.ts";
 import { isReadableOnce } from "../../../openapi/client/environment.ts";
 import {
@@ -12,7 +12,13 @@ import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { say } from "../terminal/messages.ts";
 import type { ConnectionFlags } from "./connection-flags.ts";
-import { type Context, contextsFile, type Environment, readContexts } from "./contexts.ts";
+import {
+  type Context,
+  contextsFile,
+  type Environment,
+  noContext,
+  readContexts,
+} from "./contexts.ts";
 import { loginFileOf, readLogin } from "./login-file.ts";
 
 /**
@@ -20,6 +26,8 @@ import { loginFileOf, readLogin } from "./login-file.ts";
  */
 export type Connection = Context & {
   readonly from: string;
+  /** The name of the context that supplied the token and the CA, if any did. */
+  readonly context?: string;
   readonly tokenFile?: string;
   /** Set if the token comes from `keyhold login`. */
   readonly loginFile?: string;
@@ -31,8 +39,9 @@ export type Connection = Context & {
 };
 
 /**
- * Resolves the cluster from `--endpoints`, KEYHOLD_ENDPOINTS or a context, in that order. The token
- * comes from `--token`, the context, KEYHOLD_TOKEN or `keyhold login`, in that order.
+ * Resolves the cluster from `--endpoints`, `--context`, KEYHOLD_ENDPOINTS or the selected context.
+ * Fails if the last two name different clusters and no flag decides. The token comes from `--token`,
+ * the context, KEYHOLD_TOKEN or `keyhold login`, in that order.
  */
 export function resolveConnection(
   flags: ConnectionFlags,
@@ -55,7 +64,7 @@ export function resolveConnection(
       flags.token !== undefined
         ? "--token"
         : kept !== undefined
-          ? `the token of ${connection.from}`
+          ? `the token of context ${connection.context}`
           : "KEYHOLD_TOKEN";
     return checkedToken({ ...connection, token: given }, source);
   }
@@ -68,6 +77,23 @@ export function resolveConnection(
   } catch (error) {
     return err(`cannot read the token file ${tokenFile}: ${messageOf(error)}`);
   }
+}
+
+/**
+ * The variables with which a program, and any `keyhold` that it runs, uses the cluster of
+ * `connection`, even if the current context changes meanwhile. They contain no token.
+ */
+export function clusterVariables({
+  endpoints,
+  privateEndpoints = endpoints,
+  context = noContext,
+  ca,
+}: Connection): Readonly<Record<string, string>> {
+  return {
+    KEYHOLD_ENDPOINTS: privateEndpoints.join(","),
+    KEYHOLD_CONTEXT: context,
+    KEYHOLD_CA_FILE: ca === undefined ? "" : resolve(ca),
+  };
 }
 
 export function loginFileFor({ endpoints }: Context, env: Environment): string {
@@ -96,30 +122,70 @@ function selectCluster(flags: ConnectionFlags, env: Environment): Result<Connect
   const caFile = env["KEYHOLD_CA_FILE"] ?? "";
   // A context ignores this variable, because it has its own CA.
   const ca = caFile === "" ? {} : { ca: caFile };
+  if (flags.endpoints !== undefined && flags.context !== undefined)
+    return err("--endpoints and --context each select a cluster, so pass only one of them");
   if (flags.endpoints !== undefined)
     return ok({ endpoints: flags.endpoints, ...ca, from: "--endpoints" });
+  const named = flags.context ?? (env["KEYHOLD_CONTEXT"] || undefined);
+  const selected = named === noContext ? ok(undefined) : selectContext(named, env);
   const listed = env["KEYHOLD_ENDPOINTS"] ?? "";
-  if (flags.context === undefined && listed !== "") {
-    return ok({
-      endpoints: listed.split(",").map((part) => part.trim()),
-      ...ca,
-      from: "KEYHOLD_ENDPOINTS",
-    });
+  if (flags.context !== undefined || listed === "") {
+    return selected.ok
+      ? ok(selected.value ?? { endpoints: defaultEndpoints, ...ca, from: "the default" })
+      : selected;
   }
-  const file = contextsFile(env);
+
+  const endpoints = listed.split(",").map((part) => part.trim());
+  const fromVariables = { endpoints, ...ca, from: "KEYHOLD_ENDPOINTS" };
+  // A service's user often cannot read the home directory that it inherits, and has no contexts.
+  if (!selected.ok) return named === undefined ? ok(fromVariables) : selected;
+  const context = selected.value;
+  if (context !== undefined && !sharesNode(endpoints, context.endpoints)) {
+    const chosen = named === undefined ? "the current context" : "KEYHOLD_CONTEXT";
+    return err(
+      `KEYHOLD_ENDPOINTS and ${chosen}, ${context.context}, name different clusters: they have no URL in common. To use the context, unset KEYHOLD_ENDPOINTS or pass --context ${context.context}. To use the variable, set KEYHOLD_CONTEXT=${noContext}`,
+    );
+  }
+  return ok(named === undefined ? fromVariables : { ...context, ...fromVariables });
+}
+
+/** Returns the context `named`, or else the current one, if there is one. */
+function selectContext(
+  named: string | undefined,
+  env: Environment,
+): Result<Connection | undefined, string> {
+  let file: string;
+  try {
+    file = contextsFile(env);
+  } catch {
+    // A container's user may have no home directory.
+    return named === undefined ? ok(undefined) : err(`context ${named} needs a home directory`);
+  }
   const read = readContexts(file);
   if (!read.ok) return read;
-  const named = flags.context ?? (env["KEYHOLD_CONTEXT"] || undefined);
   const name = named ?? read.value.current;
-  if (name === null) return ok({ endpoints: defaultEndpoints, ...ca, from: "the default" });
+  if (name === null) return ok(undefined);
   const context = Object.hasOwn(read.value.contexts, name) ? read.value.contexts[name] : undefined;
-  if (context !== undefined) return ok({ ...context, from: `context ${name}` });
+  if (context !== undefined) return ok({ ...context, context: name, from: `context ${name}` });
   const known = Object.keys(read.value.contexts);
   const hint =
     known.length === 0
       ? "create it with `keyhold context set NAME URLS`"
       : `known contexts: ${known.join(", ")}`;
   return err(`context ${name} does not exist; ${hint}`);
+}
+
+/** A node belongs to one cluster, so two lists with a common node name the same cluster. */
+function sharesNode(some: readonly string[], others: readonly string[]): boolean {
+  const nodes = new Set(some.map(nodeAt));
+  return others.some((url) => nodes.has(nodeAt(url)));
+}
+
+/** The parts of a URL that select a node. A proxy can route by the path. */
+function nodeAt(url: string): string {
+  if (!URL.canParse(url)) return url;
+  const { host, pathname } = new URL(url);
+  return host.replace(/^localhost(?=:|$)/, "127.0.0.1") + pathname.replace(/\/+$/, "");
 }
 
 /** Opens a client that preserves every digit of JSON numbers. */

@@ -22,6 +22,9 @@ export type Contexts = {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
+/** The value of KEYHOLD_CONTEXT that selects no context, even if one is current. */
+export const noContext = "-";
+
 export function contextsFile(env: Environment): string {
   const directory = env["XDG_CONFIG_HOME"] ?? "";
   return join(

@@ -5,7 +5,7 @@ import type { Seen } from "../../../openapi/client/watches/reports.ts";
 type Keys = ReadonlyMap<string, ConfigEntry>;
 
 /** Where a set of keys is from. `incomplete`: some of them are kept from an earlier store. */
-type Origin = Pick<Seen, "storeId" | "revision" | "incomplete" | "uncertain">;
+type Origin = Pick<Seen, "storeId" | "revision" | "incomplete">;
 
 /**
  * What `env` or `render` has passed on to its program, for the list of clients. Each passes on all
@@ -13,13 +13,8 @@ type Origin = Pick<Seen, "storeId" | "revision" | "incomplete" | "uncertain">;
  */
 export class KeyReports {
   seen: Seen | undefined;
-  readonly #resolves: boolean;
   readonly #origins = new WeakMap<Keys, Origin>();
   #used: Keys = new Map();
-
-  constructor({ resolve }: { readonly resolve?: boolean | undefined }) {
-    this.#resolves = resolve === true;
-  }
 
   received(keys: Keys, origin: Origin): void {
     this.#origins.set(keys, origin);
@@ -31,13 +26,6 @@ export class KeyReports {
     this.#report(this.#origins.get(keys), []);
   }
 
-  /** The program may have these keys, or older ones. */
-  presumed(keys: Keys): void {
-    const origin = this.#origins.get(keys);
-    this.#used = keys;
-    this.#report(origin && { ...origin, uncertain: true }, []);
-  }
-
   /** The program stays with the keys that it had. */
   rejected(keys: Keys): void {
     const used = this.#used;
@@ -45,8 +33,7 @@ export class KeyReports {
       (key) => !isDeepStrictEqual(keys.get(key)?.value, used.get(key)?.value),
     );
     const origin = this.#origins.get(keys);
-    // The keys that these refer to are not named.
-    const isIncomplete = this.#resolves || changed.length === 0;
+    const isIncomplete = changed.length === 0;
     this.#report(origin && { ...origin, ...(isIncomplete && { incomplete: true }) }, changed);
   }
 

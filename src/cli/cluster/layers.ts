@@ -1,15 +1,19 @@
-/** The layers of `env`, `render` and `export`: their flags, warnings and origins. */
-import { type Command, Option } from "commander";
-import type { ConfigItem, KeyholdClient, Result } from "../../../openapi/client/index.ts";
+/** The layers of `env`, `render` and `export`: their flags, checks and origins. */
+import { isDeepStrictEqual } from "node:util";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { ConfigItem, KeyholdClient } from "../../../openapi/client/index.ts";
 import {
+  describeConflict,
   type Layered,
   Layers,
   type MergeRule,
   mergeRules,
-  missingSlashWarning,
 } from "../../../openapi/client/live/layers.ts";
+import { err, ok, type Result } from "../../base/result.ts";
 import { textInBytes } from "../../isomorphic/formats/text.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
 import { type Failure, say } from "../terminal/messages.ts";
+import { mistypedPrefix } from "./mistyped-prefix.ts";
 import { allItems } from "./session.ts";
 
 export type LayerFlags = {
@@ -23,15 +27,21 @@ export function withLayerFlags(command: Command, description: string): Command {
     .option(
       "--layer <prefix>",
       `${description}; repeat it for more layers, of which the last wins`,
-      (prefix, earlier: readonly string[] = []) => [...earlier, prefix],
+      addLayer,
     )
     .addOption(
       new Option(
         "--merge <rule>",
-        "deep merges the maps of layers field by field; replace takes the last value whole (default: replace, with a warning if it drops fields)",
+        "deep merges the maps of layers field by field; replace takes the last value whole; needed only where the two differ",
       ).choices(mergeRules),
     )
     .option("--origins", "print the key that each value comes from, on standard error");
+}
+
+function addLayer(prefix: string, earlier: readonly string[] = []): readonly string[] {
+  if (prefix === "")
+    throw new InvalidArgumentError("Expected a prefix. An empty one would add the whole store.");
+  return [...earlier, prefix];
 }
 
 /** Prints the key of each name, if `--origins` was given. */
@@ -42,46 +52,97 @@ export function reportOrigins(
   if (flags.origins === true) for (const [name, key] of origins) say(`${name} comes from ${key}`);
 }
 
-/**
- * Merges the stored keys, and prints each warning about them once. `skipped` are keys that exist
- * but are left out of `stored`.
- */
+/** Adds the choice that `env` and `render` have about references. */
+export function withResolveFlags(command: Command): Command {
+  return command
+    .option(
+      "--resolve",
+      'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them; this is the default',
+    )
+    .option("--no-resolve", "pass references on as they are stored");
+}
+
+export type Names = ReadonlyMap<string, Layered>;
+
+/** Why the stored keys give no config. */
+export type Unusable = { readonly exit: Exit; readonly text: string };
+
+/** Merges the stored keys. `skipped` are keys that exist but are left out of `stored`. */
 export type Merge = (
   stored: ReadonlyMap<string, { readonly value?: unknown }>,
   skipped?: readonly string[],
-) => ReadonlyMap<string, Layered>;
+) => Result<Names, Unusable>;
 
-export function createMerge(prefixes: readonly string[], flags: LayerFlags): Merge {
+/** `outputOf` is for a reader that uses only some values, and needs no rule for the others. */
+export function createMerge(
+  prefixes: readonly string[],
+  flags: LayerFlags,
+  outputOf?: (names: Names) => unknown,
+): Merge {
   const layers = new Layers(prefixes, flags.merge);
-  let checksPrefixes = flags.layer !== undefined;
+  let isFirst = true;
   return (stored, skipped = []) => {
-    if (checksPrefixes) warnOfMistypedPrefixes(prefixes, [...stored.keys(), ...skipped]);
-    checksPrefixes = false;
+    const keys = [...stored.keys(), ...skipped];
+    const mistake = missingKeys(prefixes, keys) ?? missingSlash(prefixes, keys, flags);
+    if (mistake !== undefined) return err(mistake);
+    if (isFirst) warnOfEmptyLayers(prefixes.slice(1), keys);
+    isFirst = false;
 
-    // Text that was stored as bytes must be text before it becomes the field of a map.
-    const merged = layers.merge(stored, ({ value }) =>
-      value instanceof Uint8Array ? (textInBytes(value) ?? value) : value,
-    );
-    const dropped = layers.dropWarning(merged);
-    if (dropped !== undefined)
-      say(
-        `Warning: ${dropped}. Pass --merge deep to merge maps, or --merge replace if you mean to drop these fields.`,
-      );
-    return merged.names;
+    const { names, conflicts } = layers.merge(stored, readable);
+    if (conflicts.length === 0) return ok(names);
+    const deep = () => new Layers(prefixes, "deep").merge(stored, readable).names;
+    if (outputOf && isDeepStrictEqual(outputOf(names), outputOf(deep()))) return ok(names);
+    return err({
+      exit: "usage",
+      text: `${conflicts.map(describeConflict).join("; ")}. Pass --merge deep to merge maps field by field, or --merge replace to drop these fields`,
+    });
   };
 }
 
-function warnOfMistypedPrefixes(prefixes: readonly string[], keys: readonly string[]): void {
-  const slash = missingSlashWarning(prefixes, new Set(keys));
-  if (slash !== undefined) say(`Warning: ${slash}`);
-  for (const prefix of new Set(prefixes))
+/** Text that was stored as bytes must be text before it becomes the field of a map. */
+function readable({ value }: { readonly value?: unknown }): unknown {
+  return value instanceof Uint8Array ? (textInBytes(value) ?? value) : value;
+}
+
+/** The first prefix must have keys. A well-formed later layer may be empty, and so may a whole store. */
+export function missingKeys(
+  prefixes: readonly string[],
+  keys: readonly string[],
+): Unusable | undefined {
+  for (const prefix of prefixes) {
+    const text = mistypedPrefix(prefix, keys);
+    if (text !== undefined) return { exit: "usage", text };
+  }
+  const [first = ""] = prefixes;
+  if (first === "" || keys.some((key) => key.startsWith(first))) return undefined;
+  return { exit: "notFound", text: `there are no keys under ${first}` };
+}
+
+/** With `web` for `web/`, names match those of no other layer, and `webhooks/url` is included. */
+function missingSlash(
+  prefixes: readonly string[],
+  keys: readonly string[],
+  { layer }: LayerFlags,
+): Unusable | undefined {
+  const prefix = prefixes.find((one) => {
+    if (one === "" || one.endsWith("/")) return false;
+    const own = keys.filter((key) => key.startsWith(one));
+    const below = own.filter((key) => key.startsWith(`${one}/`));
+    return below.length > 0 && (layer !== undefined || below.length < own.length);
+  });
+  if (prefix === undefined) return undefined;
+  return { exit: "usage", text: `the prefix ${prefix} lacks its last slash; pass ${prefix}/` };
+}
+
+function warnOfEmptyLayers(layers: readonly string[], keys: readonly string[]): void {
+  for (const prefix of new Set(layers))
     if (!keys.some((key) => key.startsWith(prefix)))
       say(
         `Warning: the layer "${prefix}" has no keys. If it should have some, check its spelling.`,
       );
 }
 
-/** Lists the keys of all prefixes at one revision. */
+/** Lists all keys of all prefixes at one revision. */
 export async function listLayers(
   client: KeyholdClient,
   prefixes: readonly string[],
@@ -90,7 +151,7 @@ export async function listLayers(
   let at: { readonly revision: number } | undefined;
   for (const prefix of prefixes) {
     const read = await allItems((next) =>
-      client.config.list({ prefix, limit: 1000, ...(next.cursor ? next : at) }),
+      client.config.list({ prefix, limit: 1000, whole: true, ...(next.cursor ? next : at) }),
     );
     if (!read.ok) return read;
     at ??= { revision: read.value.revision };

@@ -20,7 +20,8 @@ type Targets = NonNullable<WatchOptions["targets"]>;
 /**
  * Yields the current keys, and again after each revision that changes one, until `signal` aborts.
  * It fails if no current node responds within `firstMsMax`. After that, it waits out any outage.
- * A target that is empty in another store keeps its last keys.
+ * A target that is empty in another store keeps its last keys. A broken reference is an error at first.
+ * Later, it postpones all changes.
  */
 export async function* liveKeys(
   client: KeyholdClient,
@@ -28,42 +29,58 @@ export async function* liveKeys(
     readonly targets: Targets;
     readonly firstMsMax: number;
     readonly signal: AbortSignal;
+    /** Default: true. */
     readonly resolve?: boolean | undefined;
+    /** Whether a broken reference in this key matters. Default: in every key. */
+    readonly needs?: (key: string) => boolean;
     /** The caller tells it which keys its program has. Without it, the watch reports nothing. */
     readonly reports: KeyReports | undefined;
   },
 ): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
-  const { firstMsMax, signal, resolve, targets, reports } = options;
-  if (resolve === true) return yield* resolvedKeys(client, targets, options);
+  const { targets, firstMsMax, signal: stopped, resolve, reports, needs = () => true } = options;
+  const late = new AbortController();
+  const limit = new TimeLimit(firstMsMax, () => late.abort());
+  const signal = AbortSignal.any([stopped, late.signal]);
   const guarded = createGuard(targets, reports);
-  const watch = client.watch({ targets, signal, ...watchOptionsOf(reports) });
-  let current: Map<string, ConfigEntry> | undefined;
-  const limit = new TimeLimit(firstMsMax, watch.close);
+  let isFirst = true;
+  let watch: Watch | undefined;
   try {
-    for await (const item of watch) {
+    for await (const item of watchResolved({
+      targets,
+      resolve,
+      open: (all) => {
+        watch = client.watch({ targets: all, signal, ...watchOptionsOf(reports) });
+        return watch;
+      },
+      get: (key) => client.config.get(key, { signal }),
+    })) {
       if (item.kind === "failed") return yield { ok: false, error: item.error };
-      if (item.kind === "snapshot") {
-        limit.cancel();
-        current = new Map(item.config.map((entry) => [entry.key, entry]));
-        yield { ok: true, value: guarded(watch.storeId(), item.revision, current) };
+      if (item.kind !== "resolved") continue;
+      limit.cancel();
+      const broken = [...item.broken].filter(([key]) => needs(key));
+      const detail = broken[0]?.[1].detail;
+      const { storeId, revision } = item;
+      if (detail === undefined) yield { ok: true, value: guarded(storeId, revision, item.entries) };
+      else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
+      else {
+        say(`Ignoring changes until this is fixed: ${detail}.`);
+        reports?.postponed(
+          { storeId, revision },
+          broken.map(([key]) => key),
+        );
       }
-      if (item.kind !== "events" || current === undefined) continue;
-      current = new Map(current);
-      for (const event of item.events) {
-        if (event.kind === "configPut") current.set(event.key, event);
-        if (event.kind === "configDeleted") current.delete(event.key);
-      }
-      yield { ok: true, value: guarded(watch.storeId(), item.revision, current) };
+      isFirst = false;
     }
   } finally {
     limit.cancel();
   }
-  if (current === undefined && !signal.aborted) yield notCurrent(firstMsMax, watch);
+  if (late.signal.aborted) yield notCurrent(firstMsMax, watch);
 }
 
 function watchOptionsOf(reports: KeyReports | undefined): WatchOptions {
   return {
     resync: true,
+    whole: true,
     onStatus: noticeWatchStatus,
     ...(reports && { reportOf: () => reports.seen }),
   };
@@ -95,47 +112,4 @@ function createGuard(
     reports?.received(last, { storeId, revision, incomplete: guard.kept.size > 0 });
     return last;
   };
-}
-
-/**
- * Like `liveKeys`, with references resolved. A broken reference is an error at first. Later, it
- * postpones all changes.
- */
-async function* resolvedKeys(
-  client: KeyholdClient,
-  targets: Targets,
-  { firstMsMax, signal: stopped, reports }: Omit<Parameters<typeof liveKeys>[1], "targets">,
-): AsyncGenerator<Result<LiveKeys, Failure>, undefined, undefined> {
-  const late = new AbortController();
-  const limit = new TimeLimit(firstMsMax, () => late.abort());
-  const signal = AbortSignal.any([stopped, late.signal]);
-  const guarded = createGuard(targets, reports);
-  let isFirst = true;
-  let watch: Watch | undefined;
-  try {
-    for await (const item of watchResolved({
-      targets,
-      open: (all) => {
-        watch = client.watch({ targets: all, signal, ...watchOptionsOf(reports) });
-        return watch;
-      },
-      get: (key) => client.config.get(key, { signal }),
-    })) {
-      if (item.kind === "failed") return yield { ok: false, error: item.error };
-      if (item.kind !== "resolved") continue;
-      limit.cancel();
-      const detail = item.broken.values().next().value?.detail;
-      const { storeId, revision } = item;
-      if (detail === undefined) yield { ok: true, value: guarded(storeId, revision, item.entries) };
-      else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
-      else {
-        say(`Ignoring changes until a reference is fixed: ${detail}.`);
-        reports?.postponed({ storeId, revision }, item.broken.keys());
-      }
-      isFirst = false;
-    }
-  } finally {
-    limit.cancel();
-  }
-  if (late.signal.aborted) yield notCurrent(firstMsMax, watch);
 }

@@ -24,6 +24,8 @@ type CommonFlags = {
   readonly timeout: number;
   readonly output?: Format;
   readonly propose?: true;
+  readonly amend?: number;
+  readonly dropRollout?: true;
 };
 
 /**
@@ -54,6 +56,8 @@ export function onCluster<Flags, Args extends readonly unknown[]>(
     const flags = command.opts<Flags & CommonFlags>();
     const blocker = flags.propose && whyCannotPropose(command);
     if (blocker) return setExit(fail("usage", `this cannot be proposed: ${blocker}`));
+    if (flags.dropRollout && flags.amend === undefined)
+      return setExit(fail("usage", "--drop-rollout needs --amend"));
     const resolve = () => resolveConnection(connectionFlagsOf(command), process.env);
     let connection = resolve();
     if (connection.ok && connection.value.loginFile !== undefined) {

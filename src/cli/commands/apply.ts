@@ -38,7 +38,7 @@ export function defineApply(command: Command): void {
     .option("--prune", "delete keys under the prefix that are not in the file")
     .option(
       "--force",
-      "overwrite keys that changed after the export, or differ only in their order",
+      "overwrite keys that changed after the export, that differ from another store's export, or that differ only in their order",
     )
     .addOption(amendOption())
     .addOption(dropRolloutOption())

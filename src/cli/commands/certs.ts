@@ -2,7 +2,6 @@
 
 import { isIP } from "node:net";
 import { type Command, InvalidArgumentError } from "commander";
-import { maskedUrl } from "../../../openapi/client/base/masked-url.ts";
 import { messageOf } from "../../base/assert.ts";
 import { options } from "../../settings/options.ts";
 import { type CertificateSettings, certifyClient, certifyNode } from "../certificate-settings.ts";
@@ -45,13 +44,9 @@ export function defineCerts(command: Command): void {
 
 async function printSettings(name: string, issued: Promise<CertificateSettings>): Promise<void> {
   try {
-    const { ca, isNewCa, caEndsAtMs, settings } = await issued;
+    const { ca, isNewCa, settings } = await issued;
     if (isNewCa)
       say(`Created a CA: ${ca}. Copy this file to every node and client. Keep ca.key secret.`);
-    if (caEndsAtMs <= Date.now())
-      say(
-        `Warning: the CA ${ca} expired on ${new Date(caEndsAtMs).toISOString()}, so nodes and clients will reject this certificate. Create a new CA with another --dir, and replace all certificates.`,
-      );
     writeLines(Object.entries(settings).map(([variable, value]) => `${variable}=${value}`));
   } catch (error) {
     process.exitCode =
@@ -71,8 +66,8 @@ function addHost(text: string, earlier: readonly string[] = []): readonly string
   const inner = text.replace(/^\[(.*)\]$/, "$1");
   const host = isIP(inner) === 0 ? text : inner;
   if (isIP(host) === 0 && /[:/[\],\s]/.test(host))
-    say(
-      `Warning: ${maskedUrl(host)} matches no host. Pass each name or address by itself, without a scheme or port.`,
+    throw new InvalidArgumentError(
+      "Pass each name or address by itself, without a scheme or port.",
     );
   return [...earlier, host];
 }

@@ -27,9 +27,11 @@ It lists the open sockets and event streams of all nodes. A program that only po
 reports whether it is current, is behind or has rejected a value. Other watchers are unknown.
 
 With --wait, it exits with 0 once every reporting client has the changes that were made before the command began. It
-exits with 10 as soon as one rejects such a change. After the wait, it exits with 124 if a client is behind, and with 3 if
-no client reports. It only warns of unknown clients, and of members whose clients it cannot list. If a member is silent,
-it first gives that member's clients ${formatDuration(moveMs)} to move to another node, so wait for longer than that.`;
+exits with 10 as soon as one rejects a value of a live config that watches the prefix. After the wait, it exits with 124 if a
+client is behind, or if one has vanished without closing since a minute before the wait and no new client has taken its place.
+It exits with 3 if no client reports, or if the prefix matches nothing. It only warns of clients that do not report, and of
+members whose clients it cannot list. If a member is silent, it first gives that member's clients ${formatDuration(moveMs)} to move to another
+node, so wait for longer than that.`;
 
 export function defineClients(command: Command): void {
   withClusterFlags(command, "table")
@@ -54,8 +56,13 @@ export function defineClients(command: Command): void {
 async function show({ client, print }: Session<Flags>, prefix: string | undefined): Promise<Exit> {
   const list = await listClients(client, defined({ prefix }));
   if (!list.ok) return failWith("clients", list.error);
-  const { items, missing } = list.value;
-  await print({ data: list.value, items, raw: namesOf(items), human: clientTable(items) });
+  const { storeId, revision, items, missing } = list.value;
+  await print({
+    data: { storeId, revision, items, missing },
+    items,
+    raw: namesOf(items),
+    human: clientTable(items),
+  });
   if (items.length === 0)
     say(prefix === undefined ? "No clients are connected." : `No client watches ${scope(prefix)}.`);
   for (const member of missing) say(`Warning: ${missingText(member)}.`);
@@ -74,6 +81,9 @@ async function wait(session: Session<Flags>, prefix: string, waitMs: number): Pr
 
   const { failure, ...progress } = waited.value;
   const { items, missing, result, revision } = progress;
+  const blocker = result === "current" ? await checkPrefix(session, prefix, items) : undefined;
+  if (blocker !== undefined) return blocker;
+
   const [current, unknown] = [inState(items, "current"), inState(items, "unknown")];
   await session.print({
     data: progress,
@@ -86,13 +96,9 @@ async function wait(session: Session<Flags>, prefix: string, waitMs: number): Pr
   });
   if (unknown.length > 0)
     say(
-      `Warning: the state of ${plural(unknown.length, "client")} is unknown, because a client does not report or cannot tell what its program sees: ${someOf(unknown.map(placeOf))}.`,
+      `Warning: the state of ${plural(unknown.length, "client")} is unknown, because only a live config, \`env\` and \`render\` report: ${someOf(unknown.map(placeOf))}.`,
     );
   for (const member of missing) say(`Warning: ${missingText(member)}.`);
-  if (items.some(({ disconnected }) => disconnected))
-    say(
-      "Warning: a disconnected client may still run with old values. A later wait cannot see it.",
-    );
   if (failure !== undefined) say(`Warning: the last check failed: ${failure.detail}`);
 
   if (result === "current") return "ok";
@@ -106,13 +112,43 @@ async function wait(session: Session<Flags>, prefix: string, waitMs: number): Pr
   return fail(exit, `after ${formatDuration(waitMs)}, ${obstacleOf(progress, prefix)}`);
 }
 
+/**
+ * A client of `shop/` has all changes to the mistyped `shop/prd/`, which proves nothing. An empty layer
+ * is no mistake, because a client names it. A token for a part of the prefix sees only some clients.
+ */
+async function checkPrefix(
+  { client }: Session<Flags>,
+  prefix: string,
+  clients: readonly AwaitedClient[],
+): Promise<Exit | undefined> {
+  const read = await client.config.list({ prefix, keysOnly: true, limit: 1, whole: true });
+  if (!read.ok) return failWith("clients", read.error);
+  const watched = clients.flatMap(({ prefixes, keys }) => [...prefixes, ...keys]);
+  if (read.value.items.length > 0 || watched.some((name) => name.startsWith(prefix)))
+    return undefined;
+  return fail(
+    "notFound",
+    `there are no keys under ${prefix}. Check its spelling, or after a deletion pass the prefix that the clients watch: ${someOf([...new Set(watched)])}`,
+  );
+}
+
 function obstacleOf({ result, items, revision }: Progress, prefix: string): string {
   if (result === "no_reports") return `no client reports on ${scope(prefix)}`;
   if (result === "unlisted")
     return `the clients of a member that did not respond may lack the changes; they get ${formatDuration(moveMs)} to move to another node`;
-  const behind = inState(items, "behind");
-  const subject = behind.length === 1 ? "1 client has" : `${behind.length} clients have`;
-  return `${subject} not confirmed revision ${revision}: ${someOf(behind.map(placeOf))}`;
+  const sentence = (isLost: boolean, what: string, advice = ""): readonly string[] => {
+    const some = inState(items, "behind").filter((one) => (one.disconnected ?? false) === isLost);
+    const subject = some.length === 1 ? "1 client has" : `${some.length} clients have`;
+    return some.length === 0 ? [] : [`${subject} ${what}: ${someOf(some.map(placeOf))}${advice}`];
+  };
+  return [
+    ...sentence(false, `not confirmed revision ${revision}`),
+    ...sentence(
+      true,
+      "vanished without closing, and may have crashed or still use old values",
+      ". If that was a planned stop, call shutdown() before the program exits, or wait a minute and try again",
+    ),
+  ].join("; ");
 }
 
 function inState(clients: readonly AwaitedClient[], wanted: ClientState): readonly AwaitedClient[] {

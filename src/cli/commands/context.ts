@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { maskedUrl } from "../../../openapi/client/base/masked-url.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { messageOf } from "../../base/assert.ts";
@@ -7,6 +7,7 @@ import {
   type Context,
   type Contexts,
   contextsFile,
+  noContext,
   readContexts,
   writeContexts,
 } from "../cluster/contexts.ts";
@@ -58,7 +59,7 @@ export function defineContext(command: Command): void {
   command
     .command("set")
     .description("create or replace a context; it becomes current if no other context is")
-    .argument("<name>", "context name")
+    .argument("<name>", "context name", newName)
     .argument("<urls>", "comma-separated API URLs of the nodes", urls)
     .option("--ca <file>", "PEM file of the CA that signed the nodes' certificates", (file) =>
       resolve(file),
@@ -86,11 +87,15 @@ export function defineContext(command: Command): void {
     .description("set the current context")
     .argument("<name>", "context name")
     .addHelpText("after", examples("keyhold context use prod"))
-    .action((name: string) =>
+    .action((name: string) => {
+      if ((process.env["KEYHOLD_CONTEXT"] || name) !== name)
+        return setExit(
+          fail("usage", `KEYHOLD_CONTEXT would overrule context ${name}. Unset the variable first`),
+        );
       change(({ contexts }) =>
         Object.hasOwn(contexts, name) ? { current: name, contexts } : name,
-      ),
-    );
+      );
+    });
   command
     .command("rm")
     .description("delete a context")
@@ -103,6 +108,11 @@ export function defineContext(command: Command): void {
         return { current: current === name ? null : current, contexts: others };
       }),
     );
+}
+
+function newName(name: string): string {
+  if (name === noContext) throw new InvalidArgumentError(`${noContext} stands for no context.`);
+  return name;
 }
 
 /** Makes a token file's path absolute, so that it works from any directory. */

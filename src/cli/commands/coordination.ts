@@ -4,7 +4,7 @@ import { defined } from "../../../openapi/client/options.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { runUnderLock } from "../programs/lock-run.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { duration, integer, timeOption } from "../terminal/flag-values.ts";
+import { integer, timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import type { Report } from "../terminal/output.ts";
 import { formatList } from "../terminal/output.ts";
@@ -37,14 +37,10 @@ export function defineElect(command: Command): void {
       examples("keyhold elect run scheduler --value http://10.0.0.5:8080 -- node scheduler.js"),
     )
     .action(
-      onCluster<RunFlags, [string, readonly string[]]>(async (session, name, program) => {
+      onCluster<RunFlags, [string, readonly string[]]>((session, name, program) => {
         const { ttl, value: owner } = session.flags;
-        const flags = { ttl, wait: duration("24h"), ...defined({ owner }) };
-        // A wait lasts at most a day, and a leader may last longer.
-        for (;;) {
-          const end = await runUnderLock({ ...session, flags }, name, program);
-          if (end !== "conflict") return end;
-        }
+        const flags = { ttl, ...defined({ owner }) };
+        return runUnderLock({ ...session, flags }, name, program, "candidate");
       }),
     );
   withClusterFlags(command.command("proclaim"), "table")
@@ -177,8 +173,17 @@ export function defineBarrier(command: Command): void {
   withClusterFlags(command, "table")
     .argument("<key>", "key that counts arrivals; delete it to reset the barrier")
     .requiredOption("--parties <number>", "number of parties to wait for", integer(1, 1000))
-    .addOption(timeOption("--wait <time>", "how long to wait for the other parties", "24h"))
-    .option("--resume <ticket>", "resume a wait that timed out, without counting a second arrival")
+    .addOption(
+      timeOption(
+        "--wait <time>",
+        "how long to wait for the other parties before this one leaves",
+        "24h",
+      ),
+    )
+    .option(
+      "--resume <ticket>",
+      "resume a wait that failed and printed this ticket, without counting a second arrival",
+    )
     .addHelpText("after", examples("keyhold barrier imports/17/ready --parties 3 && ./import.sh"))
     .action(
       onCluster<Flags, [string]>(
@@ -188,18 +193,14 @@ export function defineBarrier(command: Command): void {
             waitMs: wait,
             ...defined({ ticket: resume }),
           });
-          const advice = (ticket: string) =>
-            `Your arrival is still counted. Pass --resume ${shellWord(ticket)} to keep waiting`;
           if (!arrived.ok) {
             const { error } = arrived;
-            return failWith(key, error, error.resumeTicket && advice(error.resumeTicket));
+            const advice =
+              error.resumeTicket &&
+              `Your arrival may still count. Pass --resume ${shellWord(error.resumeTicket)} to keep waiting, or reset the barrier with: ${commandLine("del", [key])}`;
+            return failWith(key, error, advice);
           }
-          const { passed, position, ticket } = arrived.value;
-          if (!passed)
-            return fail(
-              "conflict",
-              `${key}: timed out waiting for the other parties. ${advice(ticket)}, or reset the barrier with: ${commandLine("del", [key])}`,
-            );
+          const { position } = arrived.value;
           await print({
             data: arrived.value,
             raw: String(position),

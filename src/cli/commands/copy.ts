@@ -23,6 +23,7 @@ import {
 } from "../../isomorphic/changes/writes.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
+import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
 import { sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { excludeOption, proposeAndReport, sayLeftOut } from "../documents/leaving-out.ts";
@@ -106,6 +107,16 @@ async function copy(
       "notFound",
       isPrefix ? `there are no keys under ${from}` : `${from} does not exist`,
     );
+  // Where the source has such a name too, the store's keys are simply named that way.
+  if (to.endsWith("/") && mistypedPrefix(to, []) && !mistypedPrefix(from, [])) {
+    const page = await client.config.list({ prefix: to, keysOnly: true, limit: 1 });
+    if (!page.ok) return failWith(to, page.error);
+    const mistake = mistypedPrefix(
+      to,
+      page.value.items.map(({ key }) => key),
+    );
+    if (mistake !== undefined) return fail("usage", mistake);
+  }
   const replaced = new Map(existing.value.map((entry) => [entry.key, entry]));
   const all = sources.value.map((entry): Copy => {
     const key = target + entry.key.slice(from.length);
@@ -204,7 +215,7 @@ async function read(
 ): Promise<Result<readonly ConfigItem[], Failure>> {
   if (isPrefix) {
     const listed = await allItems((next) =>
-      client.config.list({ prefix: name, limit: 1000, ...next }),
+      client.config.list({ prefix: name, limit: 1000, whole: true, ...next }),
     );
     return listed.ok ? ok(listed.value.items) : listed;
   }

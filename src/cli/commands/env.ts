@@ -6,6 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError } from "commander";
 import { err, type Result } from "../../base/result.ts";
+import { clusterVariables } from "../cluster/connection.ts";
 import { KeyReports } from "../cluster/key-reports.ts";
 import {
   createMerge,
@@ -13,6 +14,7 @@ import {
   type Merge,
   reportOrigins,
   withLayerFlags,
+  withResolveFlags,
 } from "../cluster/layers.ts";
 import { type LiveKeys, liveKeys } from "../cluster/live-keys.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
@@ -31,14 +33,15 @@ type Flags = LayerFlags & {
   readonly settle: number;
   readonly grace: number;
   readonly timeout: number;
-  readonly resolve?: true;
+  readonly resolve?: boolean;
 };
 
 /** Keys that never stop changing postpone a restart by at most this many times `--settle`. */
 const settleRoundsMax = 10;
 
 export function defineEnv(command: Command): void {
-  withLayerFlags(withClusterFlags(command), "another prefix, whose keys override the same names")
+  withLayerFlags(withClusterFlags(command), "another prefix, whose keys override the same names");
+  withResolveFlags(command)
     .argument(
       "<prefix>",
       "key prefix; under payments/, the key payments/pool-size becomes POOL_SIZE",
@@ -58,10 +61,6 @@ export function defineEnv(command: Command): void {
       ),
     )
     .addOption(timeOption("--grace <time>", "time between SIGTERM and SIGKILL on a restart", "10s"))
-    .option(
-      "--resolve",
-      'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them',
-    )
     .addHelpText(
       "after",
       examples(
@@ -89,17 +88,19 @@ type Supervision = {
   readonly prefixes: readonly string[];
   readonly merge: Merge;
   readonly command: readonly string[];
+  /** The variables that pass the cluster on. A key may override them. */
+  readonly inherited: Variables;
   readonly flags: Flags;
   readonly relay: SignalRelay;
   readonly updates: Latest<Result<LiveKeys, Failure>>;
-  /** Undefined unless the program is restarted, which alone gives it new variables. */
-  readonly reports: KeyReports | undefined;
+  /** Only a restart gives the program new variables. Without one, it stays behind. */
+  readonly reports: KeyReports;
   /** Aborted after a stop request, and when the subcommand ends. */
   readonly signal: AbortSignal;
 };
 
 async function run(
-  { client, flags }: Session<Flags>,
+  { client, connection, flags }: Session<Flags>,
   prefix: string,
   command: readonly string[],
 ): Promise<Exit | number> {
@@ -108,7 +109,7 @@ async function run(
   const relay = new SignalRelay();
   const done = new AbortController();
   const signal = AbortSignal.any([relay.stopped, done.signal]);
-  const reports = flags.onChange === "restart" ? new KeyReports(flags) : undefined;
+  const reports = new KeyReports();
   const updates = new Latest(
     liveKeys(client, {
       targets,
@@ -124,15 +125,30 @@ async function run(
       return fail("failed", `${relay.stopped.reason} before ${command[0]} was started`);
     if (!keys.ok) return failWith(prefixes.join(", "), keys.error);
     const merge = createMerge(prefixes, flags);
-    const first = environmentOf(merge(keys.value).values());
+    const names = merge(keys.value);
+    if (!names.ok) return fail(names.error.exit, names.error.text);
+    const first = environmentOf(names.value.values());
     if (!first.ok) return fail("usage", first.error);
-    if (Object.keys(first.value.variables).length === 0)
-      say(
-        `Warning: there are no keys under ${prefixes.join(", ")}, so ${command[0]} gets no variables.`,
-      );
     reportOrigins(flags, first.value.origins);
-    const supervision = { prefixes, merge, command, flags, relay, updates, reports, signal };
-    return await supervise(supervision, { keys: keys.value, variables: first.value.variables });
+    const inherited = clusterVariables(connection);
+    const supervision = {
+      prefixes,
+      merge,
+      command,
+      inherited,
+      flags,
+      relay,
+      updates,
+      reports,
+      signal,
+    };
+    const code = await supervise(supervision, {
+      keys: keys.value,
+      variables: first.value.variables,
+    });
+    // Closing the watch would tell `clients --wait` that the program has stopped in order.
+    if (code !== 0 && !relay.stopped.aborted) process.exit(code);
+    return code;
   } finally {
     done.abort();
     relay.close();
@@ -140,17 +156,25 @@ async function run(
 }
 
 async function supervise(supervision: Supervision, first: Usable): Promise<number> {
-  const { prefixes, command, flags, relay, reports } = supervision;
-  let program = new SupervisedProgram(command, { variables: first.variables });
+  const { prefixes, command, inherited, flags, relay, reports } = supervision;
+  const start = ({ keys, variables }: Usable): SupervisedProgram => {
+    const started = new SupervisedProgram(command, { variables: { ...inherited, ...variables } });
+    relay.program = started;
+    reports.used(keys);
+    return started;
+  };
+  let program = start(first);
   for (let current = first; ; ) {
-    relay.program = program;
-    reports?.used(current.keys);
-    if (flags.onChange === "none") return program.ended;
-    const next = await Promise.race([program.ended, nextChange(supervision, current.variables)]);
+    const running = flags.onChange === "restart" ? current : first;
+    const changed = nextChange(supervision, {
+      last: current.variables,
+      running: running.variables,
+    });
+    const next = await Promise.race([program.ended, changed]);
     if (typeof next !== "object") return program.ended;
     current = next;
     if (flags.onChange !== "restart") {
-      program.signal(flags.onChange);
+      if (flags.onChange !== "none") program.signal(flags.onChange);
       continue;
     }
     say(`Keys under ${prefixes.join(", ")} changed. Restarting ${command[0]}.`);
@@ -158,17 +182,17 @@ async function supervise(supervision: Supervision, first: Usable): Promise<numbe
     if (relay.stopped.aborted) return code;
     const newer = supervision.updates.poll();
     current = (newer && usableVariables(supervision, newer)) ?? current;
-    program = new SupervisedProgram(command, { variables: current.variables });
+    program = start(current);
   }
 }
 
 /**
- * Waits for usable variables that differ from `current`. Resolves with undefined when no more
- * changes will be acted on.
+ * Waits for usable variables that differ from the `last` ones. Resolves with undefined when no more
+ * changes will be acted on. `running` are those that the program was started with.
  */
 async function nextChange(
   supervision: Supervision,
-  current: Variables,
+  { last, running }: { readonly last: Variables; readonly running: Variables },
 ): Promise<Usable | undefined> {
   const { updates, flags, reports, signal } = supervision;
   for (let keys = await updates.next(); keys !== undefined; keys = await updates.next()) {
@@ -181,8 +205,8 @@ async function nextChange(
     if (signal.aborted) break;
     const usable = usableVariables(supervision, keys);
     if (usable === undefined) continue;
-    if (!isDeepStrictEqual(usable.variables, current)) return usable;
-    reports?.used(usable.keys);
+    if (isDeepStrictEqual(usable.variables, running)) reports.used(usable.keys);
+    if (!isDeepStrictEqual(usable.variables, last)) return usable;
   }
   return undefined;
 }
@@ -196,7 +220,8 @@ function usableVariables(
     return void say(
       `No longer watching ${prefixes.join(", ")} for changes: ${keys.error.detail ?? keys.error.code}`,
     );
-  let next = environmentOf(merge(keys.value).values());
+  const names = merge(keys.value);
+  let next = names.ok ? environmentOf(names.value.values()) : err(names.error.text);
   const blocker =
     next.ok && flags.onChange === "restart"
       ? startBlocker(command, next.value.variables)
@@ -204,5 +229,5 @@ function usableVariables(
   if (blocker !== undefined) next = err(blocker);
   if (next.ok) return { keys: keys.value, variables: next.value.variables };
   say(`Ignoring a change under ${prefixes.join(", ")}: ${next.error}.`);
-  return void reports?.rejected(keys.value);
+  return void reports.rejected(keys.value);
 }

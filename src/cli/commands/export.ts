@@ -1,11 +1,13 @@
 import { type Command, Option } from "commander";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { Layers, originsOf } from "../../../openapi/client/live/layers.ts";
+import { ok } from "../../base/result.ts";
 import { importWarnings } from "../../isomorphic/formats/export.ts";
 import {
   createMerge,
   type LayerFlags,
   listLayers,
+  missingKeys,
   reportOrigins,
   withLayerFlags,
 } from "../cluster/layers.ts";
@@ -62,17 +64,30 @@ async function run({ client, flags }: Session<Flags>, prefix: string): Promise<E
   const read = await listLayers(client, prefixes);
   if (!read.ok) return failWith(prefix === "" ? "listing keys" : prefix, read.error);
 
-  // A key on a lease belongs to the process that renews the lease.
+  // A key on a lease belongs to the process that renews the lease, so a file must not write it back.
+  // Variables are for a program, which needs them all.
   const { items, revision } = read.value;
   const lasting = new Map(
-    items.filter(({ leaseId }) => leaseId === null).map((item) => [item.key, item]),
+    items.filter(({ leaseId }) => isVariables || leaseId === null).map((item) => [item.key, item]),
   );
-  const skipped = items.map(({ key }) => key).filter((key) => !lasting.has(key));
+  const keys = items.map(({ key }) => key);
+  const skipped = keys.filter((key) => !lasting.has(key));
+  const empty = missingKeys(prefixes, keys);
+  if (empty !== undefined) return fail(empty.exit, empty.text);
+  const overrides = skipped.length === 0 ? [] : leasedOverrides(prefixes, flags, items);
+  if (overrides.length > 0)
+    return fail(
+      "usage",
+      `a file cannot have keys on a lease, so it would lack the overrides in ${overrides.join(", ")}; leave their layer out, or use --format sh`,
+    );
+
   const isMerged = flags.layer !== undefined || flags.merge !== undefined;
-  const names = isMerged
-    ? createMerge(prefixes, flags)(lasting, skipped)
-    : new Layers(prefixes).merge(lasting, ({ value }) => value).names;
-  const exported = [...names.values()].map((named) => ({
+  const names =
+    isMerged || isVariables
+      ? createMerge(prefixes, flags)(lasting, skipped)
+      : ok(new Layers(prefixes).merge(lasting, ({ value }) => value).names);
+  if (!names.ok) return fail(names.error.exit, names.error.text);
+  const exported = [...names.value.values()].map((named) => ({
     ...named,
     contentType: lasting.get(named.key)?.contentType ?? "",
   }));
@@ -89,29 +104,25 @@ async function run({ client, flags }: Session<Flags>, prefix: string): Promise<E
   const warnings = [
     ...exportWarnings(exported, { text: text.value, format, layout, isMerged }),
     ...importWarnings([...lasting.values()], Buffer.byteLength(text.value)),
-    ...leaseWarnings(prefixes, flags, items),
   ];
   for (const warning of warnings) say(`Warning: ${warning}`);
   const left = skipped.length;
-  const keys = plural(exported.length, "key");
-  say(`Exported ${keys}${left === 0 ? "" : `; skipped ${left} attached to a lease`}.`);
+  const count = plural(exported.length, "key");
+  say(`Exported ${count}${left === 0 ? "" : `; skipped ${left} attached to a lease`}.`);
   return "ok";
 }
 
 /** Names the keys on a lease that override another layer for every reader but an export. */
-function leaseWarnings(
+function leasedOverrides(
   prefixes: readonly string[],
   { merge }: Flags,
   items: readonly ConfigItem[],
 ): readonly string[] {
   const leased = new Set(items.filter(({ leaseId }) => leaseId !== null).map(({ key }) => key));
-  if (leased.size === 0 || prefixes.length < 2) return [];
+  if (prefixes.length < 2) return [];
   const { overlaps } = new Layers(prefixes, merge).merge(
     items.map(({ key, value }) => [key, value]),
   );
   const overlapping = [...overlaps.values()].flatMap(({ names }) => [...names.values()]);
-  const keys = [...new Set(originsOf(overlapping).values())].filter((key) => leased.has(key));
-  return keys.length === 0
-    ? []
-    : [`the export skips keys on a lease, so it lacks the overrides in ${keys.join(", ")}.`];
+  return [...new Set(originsOf(overlapping).values())].filter((key) => leased.has(key));
 }

@@ -39,7 +39,7 @@ export function defineImport(command: Command): void {
     )
     .action(
       onCluster<ImportFlags & FileFlags, [string]>(async (session, path) => {
-        const read = documentAt(path, { ...session.flags, prefix: "" });
+        const read = documentAt(path, session.flags);
         if (!read.ok) return fail("usage", read.error);
         return create(session, read.value.entries, read.value.exportedFrom && session.flags.prefix);
       }),
@@ -69,7 +69,9 @@ export function defineImport(command: Command): void {
         const redis = connectRedis(session.flags.from);
         const read = await readRedis(redis, session.flags);
         redis.disconnect();
-        return read.ok ? create(session, read.value) : fail("unavailable", read.error);
+        if (!read.ok) return fail("unavailable", read.error);
+        const entries = withPrefix(session.flags.prefix, read.value);
+        return entries.ok ? create(session, entries.value) : fail("usage", entries.error);
       }),
     );
 }
@@ -84,11 +86,10 @@ function withImportFlags(command: Command): Command {
 
 async function create(
   session: Session<ImportFlags>,
-  given: Document["entries"],
+  entries: Document["entries"],
   copiesTo?: string,
 ): Promise<Exit | number> {
   const { client, flags, format } = session;
-  const entries = withPrefix(flags.prefix, given);
   const planned = await planFor(client, flags.prefix, { entries, isSameValue: isSameAsInFile });
   if ("exit" in planned) return planned.exit;
   const plan = {

@@ -1,4 +1,5 @@
 import { type Command, Option } from "commander";
+import { endsWithSeparator } from "../../../openapi/client/config/separator.ts";
 import { isJson } from "../../../openapi/client/config/value.ts";
 import type {
   ConfigEntry,
@@ -8,29 +9,29 @@ import type {
   KeyholdClient,
 } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { ExactNumber } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { mask } from "../../isomorphic/access/sensitive.ts";
-import { numberWarning } from "../../isomorphic/formats/reading.ts";
 import { utf8Of } from "../../isomorphic/formats/text.ts";
 import { valueBytesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
-import {
-  checkEarlierGuards,
-  guardedDelete,
-  guardedPut,
-  ifHeldOption,
-} from "../cluster/guarded-writes.ts";
+import { guardedDelete, guardedPut, ifHeldOption } from "../cluster/guarded-writes.ts";
 import { maskingFor, revealOption } from "../cluster/masking.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
-import { proposeDeletions, proposePrefixDeletion } from "../documents/deletions.ts";
+import { confirmKeys, proposeDeletions, proposePrefixDeletion } from "../documents/deletions.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
-import { type Typed, typedArgument, typedFile, verbatimFile } from "../documents/values.ts";
+import {
+  intactArgument,
+  type Typed,
+  typedArgument,
+  typedFile,
+  verbatimFile,
+} from "../documents/values.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration, revision } from "../terminal/flag-values.ts";
 import {
   announceParts,
-  confirm,
   examples,
   type Failure,
   fail,
@@ -159,7 +160,9 @@ export function definePut(command: Command): void {
       "--type <content-type>",
       "content type, such as text/plain (default: inferred from the file extension)",
     )
-    .option("--create", "write only if the key does not exist")
+    .addOption(
+      new Option("--create", "write only if the key does not exist").conflicts("ifRevision"),
+    )
     .option("--if-revision <number>", "write only if the key is at this revision", revision)
     .addOption(ifHeldOption("write"))
     .option(
@@ -191,8 +194,6 @@ async function put(
 ): Promise<Exit> {
   const typed = await givenValue(text, flags);
   if (!typed.ok) return fail("usage", typed.error);
-  if (flags.create && flags.ifRevision !== undefined)
-    say("Warning: --if-revision is ignored with --create.");
   const lease =
     flags.ttl === undefined ? undefined : await client.leases.grant({ ttlMs: flags.ttl });
   if (lease?.ok === false) return failWith("--ttl", lease.error);
@@ -232,11 +233,8 @@ async function put(
       await client.leases.revoke(lease.value.leaseId);
     return exit;
   }
-  // Node.js puts this character in place of each byte of an argument that is not UTF-8.
-  if (text?.includes("\uFFFD"))
-    say(`Warning: the value of ${key} has U+FFFD. To store bytes that are not UTF-8, use --file.`);
-  const warning = numberWarning(value);
-  if (warning !== undefined) say(`Stored ${warning}. Use --string if it is text.`);
+  if (value instanceof ExactNumber && /^-?\d{16,}$/.test(value.text))
+    say(`Stored every digit of ${value.text}, but JavaScript rounds it. Use --string for an ID.`);
   const { created, modRevision } = written.value;
   const verb = created ? "created" : "updated";
   await print({
@@ -256,8 +254,13 @@ async function givenValue(
   text: string | undefined,
   { file, string, type }: PutFlags,
 ): Promise<Result<Typed, string>> {
-  if (text !== undefined && file === undefined)
-    return string === true || type !== undefined ? asText(text, type) : typedArgument(text);
+  if (string === true && type !== undefined && isJson(type))
+    return err(`--string cannot be used with --type ${type}, which parses the value`);
+  if (text !== undefined && file === undefined) {
+    if (string === undefined && type === undefined) return typedArgument(text);
+    const intact = intactArgument(text);
+    return intact.ok ? asText(text, type) : intact;
+  }
   if (text !== undefined || file === undefined) {
     return err("pass exactly one value: as an argument, or with --file (- reads standard input)");
   }
@@ -303,13 +306,13 @@ type DelFlags = ProposeFlags & {
   readonly yes?: true;
 };
 
-/** Keys that the confirmation lists. */
-const shownMax = 20;
-
 export function defineDel(command: Command): void {
   withApprovalFlags(withClusterFlags(command, "table"))
     .argument("<keys...>", "keys to delete, one after another")
-    .option("--prefix", "delete all keys that start with the argument, atomically; at most 1,000")
+    .option(
+      "--prefix",
+      "delete all keys under a prefix that ends with a separator such as /, atomically; at most 1,000",
+    )
     .option(
       "--in-parts",
       "with --prefix: delete any number of keys, not atomically; repeat to resume",
@@ -375,6 +378,16 @@ async function deletePrefix(
   if (prefixes.length > 1)
     return fail("usage", `--prefix requires a single prefix, but got ${prefixes.length}`);
   if (prefix === "") return fail("usage", "the prefix must not be empty");
+  if (!endsWithSeparator(prefix))
+    return fail(
+      "usage",
+      `--prefix ${prefix} would also delete the keys of other prefixes, such as ${prefix}2/. End the prefix with a separator, as in ${prefix}/`,
+    );
+  if ((flags.ifHeld?.length ?? 0) > 1)
+    return fail(
+      "usage",
+      "--prefix can check only one lock together with the delete; pass one --if-held, or delete the keys with `keyhold txn`",
+    );
   if (flags.propose) return proposePrefixDeletion(session, prefix);
   const { inParts = false } = flags;
   let conditions = defined({
@@ -400,13 +413,12 @@ async function deletePrefix(
       await print({ data: plan.value, raw: keys.join("\n"), human });
       return "ok";
     }
-    if (!(await confirmKeys(keys, inParts))) return fail("failed", "nothing was deleted");
+    const question = `Delete ${plural(keys.length, "key")}${inParts ? " in parts, not atomically" : ""}?`;
+    if (!(await confirmKeys(keys, question))) return fail("failed", "nothing was deleted");
     total = keys.length;
     // A key that is written while the question is open was not confirmed.
     conditions = { unchangedSince: plan.value.revision, ...conditions };
   }
-  const lost = await checkEarlierGuards(client, flags.ifHeld);
-  if (lost !== undefined) return failWith(prefix, lost);
   const report = inParts ? announceParts("the same command", total) : undefined;
   let deletedSoFar = 0;
   const onProgress = (keys: number) => {
@@ -431,16 +443,6 @@ function failWithPrefix(prefix: string, error: Failure, deleted: number): Exit {
   return fail(
     "conflict",
     `${prefix}: a key was created or changed in the meantime, so nothing ${deleted > 0 ? "more " : ""}was deleted (${error.code}); list the keys again with --dry-run`,
-  );
-}
-
-function confirmKeys(keys: readonly string[], inParts: boolean): Promise<boolean> {
-  say(
-    ...keys.slice(0, shownMax),
-    ...(keys.length > shownMax ? [`... and ${keys.length - shownMax} more`] : []),
-  );
-  return confirm(
-    `Delete ${plural(keys.length, "key")}${inParts ? " in parts, not atomically" : ""}?`,
   );
 }
 

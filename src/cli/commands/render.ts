@@ -1,26 +1,37 @@
 /**
- * `keyhold render` keeps a file up to date from a template, and runs a reload command after each
- * change.
+ * `keyhold render` keeps a file up to date from a template, and runs a reload command at the start
+ * and after each change.
  */
 
 import type { Command } from "commander";
-import { originsOf, parentsOf } from "../../../openapi/client/live/layers.ts";
+import type { KeyholdClient } from "../../../openapi/client/index.ts";
+import { locate, originsOf, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { messageOf } from "../../base/assert.ts";
+import { err, ok, type Result } from "../../base/result.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
-import { decodeText, guessedEncodingWarning, utf8Of } from "../../isomorphic/formats/text.ts";
+import { decodeText, utf8Of } from "../../isomorphic/formats/text.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
+import { clusterVariables } from "../cluster/connection.ts";
 import { KeyReports } from "../cluster/key-reports.ts";
-import { createMerge, type LayerFlags, reportOrigins, withLayerFlags } from "../cluster/layers.ts";
+import {
+  createMerge,
+  type LayerFlags,
+  type Names,
+  reportOrigins,
+  withLayerFlags,
+  withResolveFlags,
+} from "../cluster/layers.ts";
 import { liveKeys } from "../cluster/live-keys.ts";
+import { readPermits } from "../cluster/permits.ts";
 import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { readFileWithin } from "../documents/read-file.ts";
 import { replaceFile } from "../documents/replace-file.ts";
-import { parseTemplate, render } from "../documents/template.ts";
+import { keysNearMissing, parseTemplate, render } from "../documents/template.ts";
 import { Latest } from "../programs/latest.ts";
-import { SupervisedProgram } from "../programs/supervisor.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
+import { SupervisedProgram, type Variables } from "../programs/supervisor.ts";
+import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
-import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
 import { writeData } from "../terminal/output.ts";
 import { formatDuration } from "../terminal/text.ts";
 
@@ -29,7 +40,7 @@ type Flags = LayerFlags & {
   readonly once?: true;
   readonly reloadTimeout: number;
   readonly timeout: number;
-  readonly resolve?: true;
+  readonly resolve?: boolean;
 };
 
 /** The limit on the targets of one watch. */
@@ -38,14 +49,15 @@ const keysMax = 100;
 const reloadGraceMs = 5_000;
 
 export function defineRender(command: Command): void {
-  withLayerFlags(withClusterFlags(command), "look up the placeholders under this prefix")
+  withLayerFlags(withClusterFlags(command), "look up the placeholders under this prefix");
+  withResolveFlags(command)
     .argument(
       "<template>",
       'file with placeholders such as {{ payments/pool .size | 10 }}; {{ "{{" }} gives literal braces; - reads standard input',
     )
     .argument(
       "[reload...]",
-      "command to run after the output changes, after --; changes that arrive while it runs cause one more run",
+      "command to run at the start and whenever the output changes, after --; changes that arrive while it runs cause one more run",
     )
     .option(
       "-o, --out <file>",
@@ -59,10 +71,6 @@ export function defineRender(command: Command): void {
         "30s",
       ),
     )
-    .option(
-      "--resolve",
-      'replace references such as {"$ref":"keyhold:payments/host"} with their values, and follow them',
-    )
     .addHelpText(
       "after",
       examples(
@@ -74,7 +82,7 @@ export function defineRender(command: Command): void {
 }
 
 async function keep(
-  { client, flags }: Session<Flags>,
+  { client, connection, flags }: Session<Flags>,
   path: string,
   reload: readonly string[],
 ): Promise<Exit> {
@@ -88,63 +96,97 @@ async function keep(
     flags.layer?.map((prefix) => ({ kind: "config" as const, prefix })) ??
     keys.map((key) => ({ kind: "config" as const, key }));
   const isOnce = flags.once === true || (flags.out ?? "-") === "-";
-  const reports = isOnce ? undefined : new KeyReports(flags);
+  const reports = isOnce ? undefined : new KeyReports();
+  const prefixes = flags.layer ?? [""];
+  // A key such as db/port is also the origin of the field in {{ db .port }}.
+  const isUsed = (name: string) => [name, ...parentsOf(name)].some((one) => keys.includes(one));
+  const above = new Set(keys.flatMap(parentsOf));
+  const needs = (key: string): boolean => {
+    const { name } = locate(prefixes, key);
+    return isUsed(name) || above.has(name);
+  };
+  const { timeout: firstMsMax, resolve } = flags;
   const updates = new Latest(
-    liveKeys(client, {
-      targets,
-      firstMsMax: flags.timeout,
-      signal,
-      resolve: flags.resolve,
-      reports,
-    }),
+    liveKeys(client, { targets, firstMsMax, signal, resolve, needs, reports }),
   );
-  const merge = createMerge(flags.layer ?? [""], flags);
-  let isWritten = false;
-  /** The last run of the reload command. It does not run again for the same text. */
-  let reloaded: { readonly text: string; readonly isOk: boolean } | undefined;
+  const merge = createMerge(prefixes, flags, (names) => render(template.value, valuesOf(names)));
+  const variables = clusterVariables(connection);
+  /** The last output. The reload command does not run again for the same text. */
+  let last: Published | undefined;
   for (
     let live = await updates.next();
     live !== undefined && !signal.aborted;
     live = await updates.next()
   ) {
     if (!live.ok) return failWith(path, live.error);
-    const names = [...merge(live.value).values()];
-    // A key such as db/port is also the origin of the field in {{ db .port }}.
-    const isUsed = (name: string) => [name, ...parentsOf(name)].some((one) => keys.includes(one));
-    if (!isWritten) reportOrigins(flags, originsOf(names.filter(({ name }) => isUsed(name))));
-    const text = render(template.value, new Map(names.map(({ name, value }) => [name, value])));
+    const names = merge(live.value);
+    if (names.ok && last === undefined)
+      reportOrigins(flags, originsOf([...names.value.values()].filter(({ name }) => isUsed(name))));
+    const values = valuesOf(names.ok ? names.value : new Map());
+    // With layers, the watch already has every key that a placeholder could mean.
+    if (names.ok && last === undefined && flags.layer === undefined) {
+      const near = keysNearMissing(template.value, values).filter((key) => !keys.includes(key));
+      const read = await readValues(client, near);
+      if (!read.ok) return failWith(path, read.error);
+      for (const [key, value] of read.value) values.set(key, value);
+    }
+    const text = names.ok ? render(template.value, values) : err(names.error.text);
     if (!text.ok) {
-      if (!isWritten) return fail("notFound", `${path}, ${text.error}`);
-      say(`Leaving ${flags.out} unchanged: ${path}, ${text.error}`);
+      const why = `${path}, ${text.error}`;
+      if (last === undefined) return fail(names.ok ? "notFound" : names.error.exit, why);
+      say(`Leaving ${flags.out} unchanged: ${why}`);
       reports?.rejected(live.value);
       continue;
     }
-    const outcome = await publish(text.value, { flags, reload, signal });
-    if (outcome === "cannotWrite" || isOnce) return outcome === "notReloaded" ? "ok" : outcome;
-    isWritten = true;
-    if (outcome !== "notReloaded") reloaded = { text: text.value, isOk: outcome === "ok" };
-    // Another process wrote this text, such as an earlier run, whose reload command may have failed.
-    if (reloaded?.text !== text.value) reports?.presumed(live.value);
-    else if (reloaded.isOk) reports?.used(live.value);
+    const exit = await publish(text.value, { flags, reload, variables, signal, last });
+    if (exit === "cannotWrite" || isOnce) return exit;
+    last = { text: text.value, exit };
+    if (exit === "ok") reports?.used(live.value);
     else reports?.rejected(live.value);
   }
   return isOnce ? fail("failed", `${path}: stopped by a signal before it was rendered`) : "ok";
 }
 
+function valuesOf(names: Names): Map<string, unknown> {
+  return new Map([...names].map(([name, { value }]) => [name, value]));
+}
+
+/** Reads those of `keys` that exist and that the caller may read. */
+async function readValues(
+  client: KeyholdClient,
+  keys: readonly string[],
+): Promise<Result<ReadonlyMap<string, unknown>, Failure>> {
+  const values = new Map<string, unknown>();
+  if (keys.length === 0) return ok(values);
+  const permits = await readPermits(client);
+  if (!permits.ok) return permits;
+  const readable = keys.filter((key) => permits.value("read", key));
+  for (const read of await Promise.all(readable.map((key) => client.config.get(key)))) {
+    if (read.ok) values.set(read.value.key, read.value.value);
+    else if (exitOf(read.error.code) === "unavailable") return read;
+  }
+  return ok(values);
+}
+
+type Published = { readonly text: string; readonly exit: Exit };
+
 type Publishing = {
   readonly flags: Flags;
   readonly reload: readonly string[];
+  readonly variables: Variables;
   readonly signal: AbortSignal;
+  readonly last: Published | undefined;
 };
 
 /**
- * Writes the output, and runs the reload command if it changed. Prints every failure. `notReloaded`:
- * there is a reload command, but the file already had the text.
+ * Writes the output, and runs the reload command unless this process has run it for the same file.
+ * A file that already has the text proves nothing, because its writer's reload may have failed.
+ * Prints every failure.
  */
 async function publish(
   text: string,
-  { flags, reload, signal }: Publishing,
-): Promise<Exit | "notReloaded"> {
+  { flags, reload, variables, signal, last }: Publishing,
+): Promise<Exit> {
   if (flags.out === undefined || flags.out === "-") {
     writeData(text);
     return "ok";
@@ -152,11 +194,11 @@ async function publish(
   try {
     const hasChanged = replaceFile(flags.out, text);
     if (reload.length === 0) return "ok";
-    if (!hasChanged) return "notReloaded";
+    if (!hasChanged && last?.text === text) return last.exit;
   } catch (error) {
     return fail("cannotWrite", `cannot write ${flags.out}: ${messageOf(error)}`);
   }
-  const program = new SupervisedProgram(reload, { isHook: true });
+  const program = new SupervisedProgram(reload, { isHook: true, variables });
   const stopProgram = () => void program.stop(reloadGraceMs);
   let isLate = false;
   const expire = () => {
@@ -179,11 +221,8 @@ function templateAt(path: string): ReturnType<typeof parseTemplate> {
   const bytes = readFileWithin(path, fileBytesMax);
   if (!bytes.ok) return bytes;
   const decoded = decodeText(bytes.value);
-  if (!decoded.ok) return { ok: false, error: `${path} ${decoded.error}` };
-  const { text, encoding } = decoded.value;
-  if (encoding === "Windows-1252")
-    say(`Warning: ${path} ${guessedEncodingWarning}. The output is UTF-8.`);
+  if (!decoded.ok) return err(`${path} ${decoded.error}`);
   // A UTF-8 template keeps its byte order mark, which the reader of the output may need.
-  const template = parseTemplate(encoding === "UTF-8" ? (utf8Of(bytes.value) ?? text) : text);
+  const template = parseTemplate(utf8Of(bytes.value) ?? decoded.value);
   return template.ok ? template : { ok: false, error: `${path}, ${template.error}` };
 }

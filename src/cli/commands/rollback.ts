@@ -14,6 +14,7 @@ import { skippedLeases } from "../../isomorphic/notices/skipped-leases.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { sayKeptLeases } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { confirmKeys } from "../documents/deletions.ts";
 import {
   excludeOption,
   exitAfter,
@@ -33,6 +34,7 @@ type RollbackFlags = {
   readonly propose?: true;
   readonly dryRun?: true;
   readonly inParts?: true;
+  readonly yes?: true;
   readonly comment?: string;
   readonly override?: string;
 };
@@ -55,6 +57,7 @@ export function defineRollback(command: Command): void {
       "list the affected keys without writing; policies and schemas are not checked",
     )
     .option("--in-parts", "roll back any number of keys, up to 64 at a time and not atomically")
+    .option("-y, --yes", "do not ask for confirmation before deleting keys")
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
       "after",
@@ -88,12 +91,40 @@ async function rollback(session: Session<RollbackFlags>, prefix: string): Promis
       `At ${new Date(when.timeMs).toISOString()}, ${prefix} was as at revision ${plan.toRevision}.`,
     );
   const leased = await skippedLeases(client, prefix, plan, exclude);
+  const affected = [plan.restored, plan.deleted, plan.leftOut, leased.notices].flat();
+  if (affected.length === 0) {
+    const page = await client.config.list({ prefix, keysOnly: true, limit: 1, whole: true });
+    if (!page.ok) return failWith(prefix, page.error);
+    if (page.value.items.length === 0)
+      return fail(
+        "notFound",
+        `there are no keys under ${prefix}, and none to restore from revision ${plan.toRevision}`,
+      );
+  }
   for (const notice of leased.notices) say(notice);
   await sayKeptLeases(client, leased.keys);
   if (flags.propose) return proposeRollback(session, prefix, plan);
   if (isPartial(plan.leftOut) && flags.skipUnavailable === undefined)
     return rejectUnavailable(prefix, plan, flags);
-  return apply(session, prefix, plan, leased.notices.length > 0);
+  const declined = await confirmDeletions(prefix, plan, flags);
+  return declined ?? apply(session, prefix, plan, leased.notices.length > 0);
+}
+
+/** A wrong `--to`, such as 15 for 15m, can name a revision from before every key existed. */
+async function confirmDeletions(
+  prefix: string,
+  { deleted, toRevision }: RollbackPlan,
+  { yes, dryRun }: RollbackFlags,
+): Promise<Exit | undefined> {
+  if (deleted.length === 0 || yes || dryRun) return undefined;
+  const keys = `${plural(deleted.length, "key")} that did not exist at revision ${toRevision}`;
+  if (!process.stdin.isTTY)
+    return fail(
+      "usage",
+      `${prefix}: the rollback would delete ${keys}; pass --yes, or --dry-run to list the keys`,
+    );
+  const isConfirmed = await confirmKeys(deleted, `Roll back, and delete ${keys}?`);
+  return isConfirmed ? undefined : fail("failed", "nothing was rolled back");
 }
 
 /** After a typing error in an exclusion, the rollback would change the key that it should spare. */
@@ -130,7 +161,7 @@ function rejectUnavailable(prefix: string, plan: RollbackPlan, flags: RollbackFl
 
 /** Names the revision, because an age would stand for another one when the command is repeated. */
 function commandFor(prefix: string, plan: RollbackPlan, flags: RollbackFlags): string {
-  const { inParts, skipUnavailable, dryRun, exclude = [], comment, override } = flags;
+  const { inParts, skipUnavailable, dryRun, yes, exclude = [], comment, override } = flags;
   return commandLine(
     "rollback",
     [prefix],
@@ -139,6 +170,7 @@ function commandFor(prefix: string, plan: RollbackPlan, flags: RollbackFlags): s
       ...(inParts ? ["--in-parts"] : []),
       ...(skipUnavailable ? ["--skip-unavailable"] : []),
       ...(dryRun ? ["--dry-run"] : []),
+      ...(yes ? ["--yes"] : []),
       ...exclude.flatMap((key) => ["--exclude", key]),
       ...(comment === undefined ? [] : ["-m", comment]),
       ...(override === undefined ? [] : ["--override", override]),

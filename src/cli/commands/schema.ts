@@ -3,7 +3,6 @@ import type { Result } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
-import { ignoredRules } from "../../schemas/ignored-rules.ts";
 import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import { jsonTextOf } from "../documents/json-file.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
@@ -44,7 +43,6 @@ export function defineSchema(command: Command): void {
             say("Fix the values that violate the schema, or set it anyway with --force.");
           return exit;
         }
-        warnOfIgnoredRules(prefix, schema.value);
         const human = `${written.value.created ? "created" : "updated"} the schema for ${prefix}`;
         await print({ data: written.value, raw: String(written.value.modRevision), human });
         return "ok";
@@ -73,7 +71,6 @@ export function defineSchema(command: Command): void {
         const schema = given?.value ?? (current?.value.value as object);
         const checked = await client.config.schemas.check(prefix, schema);
         if (!checked.ok) return failWith(prefix, checked.error);
-        warnOfIgnoredRules(prefix, schema);
         await print({
           data: checked.value,
           raw: "valid",
@@ -112,10 +109,6 @@ export function defineSchema(command: Command): void {
       }),
     );
   defineRuleCommands(command, "schema");
-}
-
-function warnOfIgnoredRules(prefix: string, schema: object): void {
-  for (const rule of ignoredRules(schema)) say(`Warning: the schema for ${prefix} ${rule}.`);
 }
 
 function schemaIn(file: string): Result<object, string> {

@@ -5,7 +5,7 @@ import { at } from "../../base/assert.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, proposeTransaction } from "../documents/propose.ts";
-import { typedArgument } from "../documents/values.ts";
+import { jsonOrString, typedArgument } from "../documents/values.ts";
 import { guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
@@ -20,7 +20,7 @@ export function defineTxn(command: Command): void {
     .option(
       "--put <key=value>",
       "set a key to a JSON value or a string; repeatable",
-      each(withValue),
+      each((text) => withValue(text, typedArgument)),
     )
     .option(
       "--del <key>",
@@ -35,7 +35,7 @@ export function defineTxn(command: Command): void {
     .option(
       "--if-value <key=value>",
       "require the key to have exactly this value, as put would store it; repeatable",
-      each(withValue),
+      each((text) => withValue(text, jsonOrString)),
     )
     .option(
       "--if-absent <key>",
@@ -95,13 +95,10 @@ function each<Item extends Condition | TransactionWrite>(read: (text: string) =>
   return (text: string, earlier: readonly Item[] = []) => [...earlier, read(text)];
 }
 
-function withValue(text: string) {
+function withValue(text: string, read: typeof typedArgument) {
   const [key, rest] = split(text);
-  const typed = typedArgument(rest);
-  if (!typed.ok)
-    throw new InvalidArgumentError(
-      "The value looks like JSON but is not valid. To store a string, put it in double quotes.",
-    );
+  const typed = read(rest);
+  if (!typed.ok) throw new InvalidArgumentError(`${typed.error.replace(/^t/, "T")}.`);
   return { key, ...typed.value };
 }
 

@@ -2,11 +2,12 @@ import type { Command } from "commander";
 import { isJson } from "../../../openapi/client/config/value.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { mergePatch } from "../../base/merge-patch.ts";
+import { isFields } from "../../isomorphic/formats/reading.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
-import { typedFile } from "../documents/values.ts";
+import { intactArgument, typedFile } from "../documents/values.ts";
 import { integer, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
@@ -17,16 +18,22 @@ export function definePatch(command: Command): void {
     .argument("<key>", "key with a JSON value")
     .argument(
       "<patch>",
-      "JSON merge patch (RFC 7396): fields replace stored fields, null removes a field, and a non-object replaces the whole value",
+      "JSON merge patch (RFC 7396): an object whose fields replace stored fields; null removes a field",
     )
     .option("--if-revision <number>", "write only if the key is at this revision", revision)
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText("after", examples(`keyhold patch payments/pool '{"size":24,"legacy":null}'`))
     .action(
       onCluster<PatchFlags, [string, string]>(async ({ client, flags, print }, key, text) => {
-        // Never as a string: a mistyped patch would replace the whole value.
+        const intact = intactArgument(text);
+        if (!intact.ok) return fail("usage", intact.error);
         const patch = typedFile("the patch", Buffer.from(text), "application/json");
         if (!patch.ok) return fail("usage", patch.error);
+        if (!isFields(patch.value.value))
+          return fail(
+            "usage",
+            "the patch must be a JSON object. To replace the whole value, use `keyhold put`",
+          );
         const expect = flags.ifRevision === undefined ? undefined : { revision: flags.ifRevision };
         if (flags.propose) {
           const read = await client.config.get(key);

@@ -5,7 +5,8 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../base/assert.ts";
-import { defaultEndpoints } from "../cluster/connection.ts";
+import { defaultEndpoints, resolveConnection } from "../cluster/connection.ts";
+import { noContext } from "../cluster/contexts.ts";
 import { describeTakenPort, isPortFree } from "../node/ports.ts";
 import { endEchoedLine, say } from "../terminal/messages.ts";
 import { paragraph, writeLines } from "../terminal/output.ts";
@@ -196,7 +197,16 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     ? ` -H "Authorization: Bearer $(cat ${shellWord(tokenFile ?? "TOKEN-FILE")})"`
     : "";
   const curl = `curl${caFile === undefined ? "" : ` --cacert ${shellWord(caFile)}`}${token}`;
-  const settings = `KEYHOLD_ENDPOINTS=${urls.join(",")}${caFile === undefined ? "" : ` KEYHOLD_CA_FILE=${shellWord(caFile)}`}`;
+  const endpoints = urls.join(",");
+  const hasOtherContext = !resolveConnection(
+    {},
+    { ...process.env, KEYHOLD_ENDPOINTS: endpoints, KEYHOLD_TOKEN: undefined },
+  ).ok;
+  const settings = [
+    `KEYHOLD_ENDPOINTS=${endpoints}`,
+    ...(hasOtherContext ? [`KEYHOLD_CONTEXT=${noContext}`] : []),
+    ...(caFile === undefined ? [] : [`KEYHOLD_CA_FILE=${shellWord(caFile)}`]),
+  ].join(" ");
   const directories = nodes.map((node) => shellWord(`${dataDir}/${node.id}`)).join(" ");
   writeLines(
     [
@@ -217,7 +227,7 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     `  ${curl} ${last}/v1/config/app/color`,
     `  ${curl} -X POST ${first}/v1/locks/example/acquire -H 'content-type: application/json' -d '{"ttlMs":30000,"owner":"me"}'`,
     "",
-    ...(defaultEndpoints.includes(first)
+    ...(defaultEndpoints.includes(first) && !hasOtherContext
       ? []
       : [`To point the CLI at this cluster: export ${settings}`, ""]),
     ...(tokenFile === undefined

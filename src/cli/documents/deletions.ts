@@ -1,9 +1,9 @@
-/** Turns the arguments of `del --propose` into a change request. */
+/** Has deletions confirmed: by the user, or for `del --propose` by a change request. */
 import type { ProposedChange } from "../../../openapi/client/index.ts";
 import { changesMax, proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, failWith } from "../terminal/messages.ts";
+import { confirm, fail, failWith, say } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 import { failTooLarge, type ProposeFlags, propose } from "./propose.ts";
 
@@ -12,6 +12,17 @@ type Flags = ProposeFlags & {
   readonly ignoreMissing?: true;
   readonly dryRun?: true;
 };
+
+/** Keys that a confirmation lists. */
+const shownMax = 20;
+
+export function confirmKeys(keys: readonly string[], question: string): Promise<boolean> {
+  say(
+    ...keys.slice(0, shownMax),
+    ...(keys.length > shownMax ? [`... and ${keys.length - shownMax} more`] : []),
+  );
+  return confirm(question);
+}
 
 export async function proposeDeletions(
   session: Session<Flags>,

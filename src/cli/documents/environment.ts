@@ -10,6 +10,11 @@ export function textOf(value: unknown): string | undefined {
   return hasBytes(value) ? undefined : String(rawOf(value));
 }
 
+/** UTF-8 cannot encode a lone surrogate, which a JSON string may have. */
+export function isUnicode(text: string): boolean {
+  return !/\p{Surrogate}/u.test(text);
+}
+
 /** A map has bytes in it if a binary key of another layer was merged into it. */
 export function hasBytes(value: unknown): boolean {
   return value instanceof Uint8Array || (isFields(value) && Object.values(value).some(hasBytes));
@@ -26,7 +31,8 @@ export type Environment = {
  * already a variable name, such as `http_proxy`, also keeps that name. With `oneNameEach`, it gets
  * only that name.
  *
- * Each layer is converted by itself, so that `POOL_SIZE` in one overrides `pool-size` in another.
+ * Each layer is converted by itself, so that `POOL_SIZE` in one overrides `pool-size` in another,
+ * under both names.
  */
 export function environmentOf(
   names: Iterable<Layered>,
@@ -39,6 +45,13 @@ export function environmentOf(
   for (const layer of [...new Set(all.map((one) => one.layer))].sort((a, b) => a - b)) {
     const variables = variablesOf(all.filter((one) => one.layer === layer));
     if (!variables.ok) return variables;
+    const set = new Map(variables.value);
+    for (const name of setters.keys()) {
+      const override = set.get(variableNameOf(name));
+      if (override === undefined) continue;
+      contested.add(name);
+      setters.set(name, override);
+    }
     for (const [name, variable] of variables.value) {
       if ((setters.get(name)?.from.layer ?? layer) !== layer) contested.add(name);
       setters.set(name, variable);
@@ -68,6 +81,14 @@ type Variable = {
   readonly isAlias: boolean;
 };
 
+function variableNameOf(name: string): string {
+  return name
+    .replace(/^[^A-Za-z0-9]+/, "")
+    .replaceAll(/[^A-Za-z0-9]+/g, "_")
+    .replace(/^\d/, "_$&")
+    .toUpperCase();
+}
+
 function variablesOf(layer: readonly Named[]): Result<readonly [string, Variable][], string> {
   const own = new Map<string, Variable>();
   const derived = new Map<string, Variable>();
@@ -75,16 +96,14 @@ function variablesOf(layer: readonly Named[]): Result<readonly [string, Variable
   for (const from of layer) {
     const { key } = from;
     const rest = from.name.replace(/^\//, "");
-    const name = rest
-      .replace(/^[^A-Za-z0-9]+/, "")
-      .replaceAll(/[^A-Za-z0-9]+/g, "_")
-      .replace(/^\d/, "_$&")
-      .toUpperCase();
+    const name = variableNameOf(rest);
     const text = textOf(from.value);
     if (name === "")
       return err(`${key} has no variable name after the prefix; use a shorter prefix`);
     if (text === undefined || text.includes("\0"))
       return err(`${key} has a binary value, which an environment variable cannot hold`);
+    if (!isUnicode(text))
+      return err(`${key} has text that is not valid Unicode, which a variable cannot hold`);
     const hasOwnName = /^[A-Za-z_][\w.-]*$/.test(rest);
     const other = derived.get(name);
     if (other !== undefined && !(hasOwnName && other.isAlias))

@@ -1,12 +1,13 @@
-// The text of an export in each format, and the warnings about what a format loses.
+// The text of an export in each format, and the warnings about what an import of it would lose.
 import { isDeepStrictEqual } from "node:util";
+import { resolveReferences } from "../../../openapi/client/config/references.ts";
 import { isMap, type Layered, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import { readDocument } from "../../isomorphic/formats/document.ts";
 import {
   dotenvLine,
-  isSameInShell,
+  isReadAlike,
   isShellName,
   shellLine,
 } from "../../isomorphic/formats/dotenv.ts";
@@ -38,6 +39,14 @@ export function exportText(
   items: readonly Exported[],
   { format, layout }: ExportForm,
 ): Result<string, string> {
+  const referring =
+    format === "env" || format === "sh"
+      ? items.find(({ key, value }) => resolveReferences(key, value).next().done !== true)
+      : undefined;
+  if (referring !== undefined)
+    return err(
+      `${referring.key} has a reference, which an export does not resolve; use \`keyhold env\` or \`keyhold render\``,
+    );
   if (format === "env") return envText(items);
   if (format === "sh") return shellText(items);
   if (layout === "revisioned") return ok(revisionedExport(origin, items, format));
@@ -99,10 +108,10 @@ function envText(items: readonly Exported[]): Result<string, string> {
   let text = "";
   for (const [name, value] of Object.entries(environment.value.variables)) {
     const line = dotenvLine(name, value);
-    if (line === undefined) {
+    if (line === undefined || !isReadAlike(value)) {
       const item = items.find((one) => namesOf(one).includes(name) && textOf(one.value) === value);
       return err(
-        `${item?.key} has a carriage return or every kind of quote, which a .env file cannot hold; use --format sh`,
+        `${item?.key} has a carriage return, or an apostrophe together with one of " $ \` \\, which a .env file cannot hold safely; use --format sh`,
       );
     }
     text += line;
@@ -130,7 +139,7 @@ function namesOf(item: Exported, { oneNameEach = false } = {}): string[] {
 }
 
 /**
- * Names the keys that a reader of the export would not get as they are stored. It reads the text
+ * Names the keys that an import of the export would not store as they are. It reads the text
  * back to find them, and so needs no list of what each format loses.
  */
 export function exportWarnings(
@@ -142,11 +151,7 @@ export function exportWarnings(
     const keys = [...new Set(items.filter(isAffected).map(({ key }) => key))];
     return keys.length === 0 ? [] : [sentence(keys.join(", "))];
   };
-  if (format === "sh")
-    return warn(
-      ({ value }) => typeof value === "string" && /\p{Surrogate}/u.test(value),
-      (keys) => `text that is not valid Unicode was replaced in ${keys}.`,
-    );
+  if (format === "sh") return [];
   if (format !== "env" && layout === "revisioned")
     return warn(
       isTooDeepForFile,
@@ -175,13 +180,9 @@ export function exportWarnings(
       `applying this file would not restore the name, type or value of ${keys}. A default export keeps them.`,
   );
   if (format !== "env") return changed;
-  const misread = warn(
-    (item) =>
-      namesOf(item, { oneNameEach: true }).some(
-        (name) => !isSameInShell(name, textOf(item.value) ?? ""),
-      ),
-    (keys) =>
-      `do not source this file: a shell would change, or run as a command, the value of ${keys}. For a shell, use --format sh.`,
+  const unset = warn(
+    (item) => !namesOf(item, { oneNameEach: true }).every(isShellName),
+    (keys) => `a shell does not accept the name of ${keys}. For a shell, use --format sh.`,
   );
-  return [...changed, ...misread];
+  return [...changed, ...unset];
 }

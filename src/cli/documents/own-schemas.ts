@@ -1,10 +1,12 @@
 /** Checks a file's values against its own schemas, which no node can do before they are stored. */
+import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { splitIntoParts } from "../../base/parts.ts";
 import type { Step } from "../../isomorphic/changes/plan.ts";
 import { storedValue } from "../../isomorphic/changes/reserved-keys.ts";
 import { transactionWritesMax, valueBytesMax } from "../../machine/limits.ts";
 import { governs, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
 import { SchemaProcess } from "../../schemas/schema-process.ts";
+import { allItems } from "../cluster/session.ts";
 import type { Failure } from "../terminal/messages.ts";
 import type { IsWrittenBy } from "./write-steps.ts";
 
@@ -14,12 +16,13 @@ const hints = {
   new: "correct the file, or remove the schema from it and use `keyhold schema set --force` afterwards",
   stored:
     "the file changes this key only in a later transaction, so first use `keyhold schema set --force`",
+  unchecked:
+    "correct the schema, or set it first with `keyhold schema set`, so that the nodes check",
 };
 
 export async function ownSchemaErrors(
   steps: readonly Step[],
   isWrittenBy: IsWrittenBy,
-  warn: (message: string) => void,
 ): Promise<readonly Violation[]> {
   const checker = new SchemaProcess();
   const found: (readonly Violation[])[] = [];
@@ -28,7 +31,7 @@ export async function ownSchemaErrors(
       const prefix = schemaScope(key);
       if (prefix === undefined || after === undefined) continue;
       const text = new TextDecoder().decode(storedValue(after));
-      found.push(await violationsOf(checker, { prefix, text }, steps, isWrittenBy, warn));
+      found.push(await violationsOf(checker, { prefix, text }, steps, isWrittenBy));
     }
     return found.flat();
   } finally {
@@ -36,14 +39,30 @@ export async function ownSchemaErrors(
   }
 }
 
+/** Checks the stored values that the file leaves unchanged against the schema that `schema` writes. */
+export async function unchangedValueErrors(
+  client: KeyholdClient,
+  schema: Step,
+  steps: readonly Step[],
+): Promise<readonly Violation[]> {
+  const prefix = schemaScope(schema.key) ?? "";
+  const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));
+  if (!read.ok) return [{ subject: `listing ${prefix}`, error: read.error }];
+  const changed = new Set(steps.map(({ key }) => key));
+  const unchanged = read.value.items
+    .filter(({ key }) => !changed.has(key))
+    .map((before) => ({ key: before.key, before, after: undefined }));
+  const found = await ownSchemaErrors([schema, ...unchanged], () => false);
+  return found.map(({ subject, error: { hint: _, ...error } }) => ({ subject, error }));
+}
+
 async function violationsOf(
   checker: SchemaProcess,
   { prefix, text }: { readonly prefix: string; readonly text: string },
   steps: readonly Step[],
   isWrittenBy: IsWrittenBy,
-  warn: (message: string) => void,
 ): Promise<readonly Violation[]> {
-  const values: { key: string; kind: keyof typeof hints; bytes: Uint8Array }[] = [];
+  const values: { key: string; kind: "new" | "stored"; bytes: Uint8Array }[] = [];
   for (const { key, before, after } of steps) {
     if (!governs("schema", prefix, key)) continue;
     if (after !== undefined) values.push({ key, kind: "new", bytes: storedValue(after) });
@@ -61,11 +80,11 @@ async function violationsOf(
       text,
       part.map(({ bytes }) => bytes),
     );
-    // This machine may be slower than the nodes, so they decide.
     if (!checked.ok) {
       const why = checked.error.kind === "unusable" ? checked.error.why : "the validator failed";
-      warn(`Warning: cannot check the file against its schema for ${prefix}: ${why}.`);
-      break;
+      const detail = `The file cannot be checked against this schema: ${why}.`;
+      const error = { code: "schema_violation", detail, hint: hints.unchecked };
+      return [...violations, { subject: schemaRoot + prefix, error }];
     }
     for (const [index, { key, kind }] of part.entries()) {
       const found = checked.value[index];

@@ -4,6 +4,7 @@
  */
 
 import { type Command, Option } from "commander";
+import { endsWithSeparator } from "../../../openapi/client/config/separator.ts";
 import type { ConfigItem, KeyholdClient, Result } from "../../../openapi/client/index.ts";
 import {
   type Base,
@@ -29,12 +30,14 @@ import {
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
+import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
 import { sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
+import { readPermits } from "../cluster/permits.ts";
 import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
-import { type Report, sayBlocks } from "../terminal/output.ts";
+import { formatList, type Report, sayBlocks } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
@@ -49,7 +52,6 @@ import { transactionsOf, writeSteps } from "./write-steps.ts";
 const displayLengthMax = 50;
 const warningsMax = 20;
 const readsAtOnce = 256;
-const endsInWord = /[\p{L}\p{N}]$/u;
 
 /** The flags that `withFileFlags` adds, and `--prefix`. */
 export type FileFlags = Pick<DocumentOptions, "format" | "document" | "flatten" | "keepNames"> & {
@@ -116,20 +118,28 @@ export function documentAt(
     say(`Warning: ${fileLabel(path)} ${warning}.`);
   if (warnings.length > warningsMax)
     say(`${warnings.length - warningsMax} more warnings are not shown.`);
-  return { ok: true, value: { ...read.value, entries: withPrefix(prefix, read.value.entries) } };
+  if (prefix !== "" && prefix === read.value.exportedFrom?.prefix) {
+    const error = `${fileLabel(path)} is an export whose keys already start with ${prefix}, so omit --prefix`;
+    return { ok: false, error };
+  }
+  const entries = withPrefix(prefix, read.value.entries);
+  return entries.ok ? { ok: true, value: { ...read.value, entries: entries.value } } : entries;
 }
 
-/** Adds `--prefix` to each key, and warns if the two run together for lack of a separator. */
-export function withPrefix(prefix: string, entries: Document["entries"]): Document["entries"] {
-  const joined = endsInWord.test(prefix)
-    ? [...entries.keys()].find((key) => /^[\p{L}\p{N}]/u.test(key))
+/** Adds `--prefix` to each key. Fails if the two would run together for lack of a separator. */
+export function withPrefix(
+  prefix: string,
+  entries: Document["entries"],
+): Result<Document["entries"], string> {
+  // A prefix such as APP_ is complete here, although it is too wide for a deletion.
+  const joined = /[\p{L}\p{N}]$/u.test(prefix)
+    ? [...entries.keys()].find((key) => /^[\p{L}\p{N}_]/u.test(key))
     : undefined;
   if (joined !== undefined) {
-    say(
-      `Warning: --prefix ${prefix} gives keys such as ${prefix}${joined}. For ${prefix}/${joined}, pass --prefix ${prefix}/.`,
-    );
+    const error = `--prefix ${prefix} would give keys such as ${prefix}${joined}. End it with a separator, as in ${prefix}/`;
+    return { ok: false, error };
   }
-  return new Map([...entries].map(([key, typed]) => [prefix + key, typed]));
+  return { ok: true, value: new Map([...entries].map(([key, typed]) => [prefix + key, typed])) };
 }
 
 /**
@@ -143,7 +153,7 @@ export async function planFile(
 ): Promise<Planned | Ended> {
   const document = documentAt(path, flags);
   if (!document.ok) return { exit: fail("usage", document.error) };
-  const { exportedFrom, entries, ignoredFields } = document.value;
+  const { exportedFrom, entries } = document.value;
   const scope =
     exportedFrom === undefined ? flags.prefix || undefined : flags.prefix + exportedFrom.prefix;
   if (flags.prune === true && scope === undefined) {
@@ -154,7 +164,7 @@ export async function planFile(
       ),
     };
   }
-  if (flags.prune === true && scope === flags.prefix && endsInWord.test(scope)) {
+  if (flags.prune === true && scope === flags.prefix && scope !== "" && !endsWithSeparator(scope)) {
     const reason = `--prune with --prefix ${scope} would also delete the keys of other prefixes, such as ${scope}2/`;
     return { exit: fail("usage", `${reason}. End the prefix with a separator, as in ${scope}/`) };
   }
@@ -165,10 +175,6 @@ export async function planFile(
         `${fileLabel(path)} has no keys, so --prune would delete everything under ${scope}`,
       ),
     };
-  }
-  if (flags.prune === true && ignoredFields !== undefined) {
-    const reason = `${fileLabel(path)} has ignored fields, so --prune could delete keys that it lists`;
-    return { exit: fail("usage", `${reason}. Correct or remove these fields`) };
   }
   let applied: Applied | undefined;
   // An export's revision says nothing about other keys or another store.
@@ -186,9 +192,17 @@ export async function planFile(
     writesOrder: flags.force === true,
     isSameValue: (stored, value) => isSameAsInFile(stored, value, document.value),
   });
-  return "exit" in planned
-    ? planned
-    : { ...planned, applied, copiesTo: exportedFrom && flags.prefix };
+  if ("exit" in planned) return planned;
+  const isUnmerged = exportedFrom !== undefined && flags.prefix === "" && applied === undefined;
+  const replaced = planned.plan.steps.flatMap(({ key, before }) => (before ? [key] : []));
+  if (isUnmerged && flags.force === undefined && replaced.length > 0) {
+    const cause = flags.flatten
+      ? "--flatten prevents a merge"
+      : "the export is from another store, or from before a restore";
+    const message = `nothing was written: ${cause}, so these keys may be newer than the file: ${formatList(replaced, 200)}. Compare them with \`keyhold diff\`, and overwrite them with --force`;
+    return { exit: fail("conflict", message) };
+  }
+  return { ...planned, applied, copiesTo: exportedFrom && flags.prefix };
 }
 
 /** Compares the desired state with the store. `namedPrefix` is the command's `--prefix`. */
@@ -203,17 +217,9 @@ export async function planFor(
     say(`Warning: ${stagedWarning(given.entries.size - entries.size)}`);
   const desired = { ...given, entries };
 
-  const self = await client.identity.whoami();
-  if (!self.ok) return { exit: failWith("reading your permissions", self.error) };
-  const { principal, grants } = self.value;
-  const permits: Permits = (action, key) =>
-    principal === null ||
-    grants.some(
-      ({ kind, verbs, exact, prefix = "" }) =>
-        kind === "config" &&
-        verbs.includes(action) &&
-        (exact === undefined ? key.startsWith(prefix) : key === exact),
-    );
+  const permitted = await readPermits(client);
+  if (!permitted.ok) return { exit: failWith("reading your permissions", permitted.error) };
+  const permits = permitted.value;
   // A list omits the keys that the caller may not read, so they would seem to be missing.
   const hidden = [...desired.entries.keys()].find((key) => !permits("read", key));
   if (hidden !== undefined) {
@@ -223,6 +229,25 @@ export async function planFor(
         detail: "You lack the permission to read this key.",
       }),
     };
+  }
+  // The file's keys can make the list below wider than the prefix that must be readable.
+  if (desired.prunePrefix !== undefined) {
+    const page = await client.config.list({
+      prefix: desired.prunePrefix,
+      keysOnly: true,
+      limit: 1,
+      whole: true,
+    });
+    if (!page.ok) return { exit: failWith("listing keys", page.error) };
+  }
+  if (mistypedPrefix(namedPrefix, []) !== undefined) {
+    const page = await client.config.list({ prefix: namedPrefix, keysOnly: true, limit: 1 });
+    if (!page.ok) return { exit: failWith("listing keys", page.error) };
+    const mistake = mistypedPrefix(
+      namedPrefix,
+      page.value.items.map(({ key }) => key),
+    );
+    if (mistake !== undefined) return { exit: fail("usage", mistake) };
   }
   const prefix = prefixToRead(desired);
   const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));

@@ -19,7 +19,7 @@ import {
 import { withAdvice } from "../cluster/approval.ts";
 import { allItems } from "../cluster/session.ts";
 import type { Failure } from "../terminal/messages.ts";
-import { ownSchemaErrors } from "./own-schemas.ts";
+import { ownSchemaErrors, unchangedValueErrors } from "./own-schemas.ts";
 import { type Groups, type IsWrittenBy, storedBytes, writingOrderOf } from "./write-steps.ts";
 
 /** An error that a write would get. */
@@ -71,7 +71,7 @@ export async function predict(
     policyErrors(client, rest),
     quotaErrors(client, steps),
     valueErrors(client, rest, isWrittenBy),
-    ownSchemaErrors(steps, isWrittenBy, prediction.warn),
+    ownSchemaErrors(steps, isWrittenBy),
   ]);
   return [...local, ...remote.flat()];
 }
@@ -220,7 +220,8 @@ async function valueErrors(
   const queue = (await stepsToCheck(client, prediction, isWrittenBy)).values();
   let hasFailed = false;
   const work = async () => {
-    for (const { key, after } of queue) {
+    for (const step of queue) {
+      const { key, after } = step;
       const checked = await client.config.check(
         key,
         after?.value,
@@ -238,16 +239,14 @@ async function valueErrors(
         (one) => !isWrittenBy(one.key === key ? schemaRoot + one.prefix : one.key, key),
       );
       if (lasting.length === found.length) rejections.push({ subject: key, error });
+      // An error lists only the first few violations, so others may last.
+      else if (lasting.length === 0 && schemaScope(key) !== undefined)
+        rejections.push(...(await unchangedValueErrors(client, step, prediction.groups.flat())));
       else {
         for (const { key: subject, prefix, path, message } of lasting) {
           const detail = `By the schema for "${prefix}", ${path || "the value"} ${message}.`;
           rejections.push({ subject, error: { code: error.code, detail } });
         }
-        // An error lists only the first few violations.
-        if (prediction.isThorough && schemaScope(key) !== undefined)
-          prediction.warn(
-            `Not checked: whether all values that the file leaves unchanged match ${key}.`,
-          );
       }
       // Any other error is not about this value, and would repeat for the next one.
       hasFailed = ![

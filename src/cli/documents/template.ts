@@ -5,11 +5,11 @@
 //   {{ "{{" }}                       two literal opening braces
 import { jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
-import { textOf } from "./environment.ts";
+import { isUnicode, textOf } from "./environment.ts";
 
-type Placeholder = {
-  readonly key: string;
-  readonly fields: readonly string[];
+type Place = { readonly key: string; readonly fields: readonly string[] };
+
+type Placeholder = Place & {
   readonly fallback: { readonly value: unknown } | undefined;
   readonly line: number;
 };
@@ -40,7 +40,23 @@ export function parseTemplate(text: string): Result<Template, string> {
   });
 }
 
-/** Fills in the placeholders. Fails if a value is binary, or is missing or null without a default. */
+/** The other keys that could hold a value that a placeholder does not find in `values`. */
+export function keysNearMissing(
+  { parts }: Template,
+  values: ReadonlyMap<string, unknown>,
+): readonly string[] {
+  const missing = parts
+    .filter((part) => typeof part !== "string")
+    .filter((part) => valueAt(part, values) === undefined);
+  return [...new Set(missing.flatMap(spellingsOf).map(({ key }) => key))].filter(
+    (key) => !values.has(key),
+  );
+}
+
+/**
+ * Fills in the placeholders. Fails if a value is binary, is missing or null without a default, or
+ * exists under another spelling, which a default would hide.
+ */
 export function render(
   { parts }: Template,
   values: ReadonlyMap<string, unknown>,
@@ -51,9 +67,16 @@ export function render(
       text += part;
       continue;
     }
-    const stored = fieldOf(values.get(part.key), part.fields);
+    const stored = valueAt(part, values);
     const found = stored ?? part.fallback?.value;
-    const what = part.fields.length === 0 ? part.key : `${part.key} .${part.fields.join(".")}`;
+    const what = spelled(part);
+    const meant =
+      stored === undefined &&
+      spellingsOf(part).find((other) => valueAt(other, values) !== undefined);
+    if (meant)
+      return err(
+        `line ${part.line}: ${what} does not exist, but ${spelled(meant)} does; write {{ ${spelled(meant)} }}`,
+      );
     if (found === undefined && stored === null)
       return err(`line ${part.line}: ${what} is null; set a default, such as {{ ${what} | null }}`);
     if (found === undefined)
@@ -65,6 +88,8 @@ export function render(
       return err(
         `line ${part.line}: ${part.key} has a binary value, which a template cannot include`,
       );
+    if (!isUnicode(raw))
+      return err(`line ${part.line}: ${what} has text that is not valid Unicode`);
     text += raw;
   }
   return ok(text);
@@ -88,12 +113,24 @@ function parsePlaceholder(text: string, line: number): Result<Placeholder, strin
   }
 }
 
-function fieldOf(value: unknown, fields: readonly string[]): unknown {
+function spelled({ key, fields }: Place): string {
+  return fields.length === 0 ? key : `${key} .${fields.join(".")}`;
+}
+
+/** Each way to divide a place into a key and fields, such as `db .host` and `db/host`. */
+function spellingsOf({ key, fields }: Place): readonly Place[] {
+  const names = [...key.split("/"), ...fields];
+  return names
+    .map((_, at) => ({ key: names.slice(0, at + 1).join("/"), fields: names.slice(at + 1) }))
+    .filter((place) => place.key !== "" && place.key !== key);
+}
+
+function valueAt({ key, fields }: Place, values: ReadonlyMap<string, unknown>): unknown {
   return fields.reduce<unknown>(
     (found, name) =>
       typeof found === "object" && found !== null && Object.hasOwn(found, name)
         ? (found as Readonly<Record<string, unknown>>)[name]
         : undefined,
-    value,
+    values.get(key),
   );
 }

@@ -9,7 +9,7 @@ import { messageOf } from "../../base/assert.ts";
 import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { err, ok, type Result } from "../../base/result.ts";
 import type { Document } from "../../isomorphic/formats/document.ts";
-import type { Typed } from "../../isomorphic/formats/reading.ts";
+import { hashLikeNumber, type Typed } from "../../isomorphic/formats/reading.ts";
 import { decodeText, textInBytes, utf8Of } from "../../isomorphic/formats/text.ts";
 
 export type { Typed };
@@ -26,17 +26,42 @@ function contentTypeOf(name: string): string | undefined {
   return typeOfName[extname(name)];
 }
 
+/** Matches a version such as 1.10, which a JSON parser turns into 1.1. */
+const versionLikeNumber = /^[1-9]\d*\.[1-9]\d?0$/;
+
 /**
- * Reads an argument as JSON if it is valid JSON, and otherwise as a string. An argument that starts
- * like JSON and is invalid is rejected, because it is more often a mistake than a string.
+ * Reads a value to write from an argument, as `jsonOrString` does. Rejects a number that may be text,
+ * and that programs would not read as it was typed.
  */
 export function typedArgument(text: string): Result<Typed, string> {
+  const intact = intactArgument(text);
+  if (!intact.ok) return intact;
+  const isHash = hashLikeNumber.test(text) && !/^0\d/.test(text);
+  if (!isHash && !versionLikeNumber.test(text)) return jsonOrString(text);
+  const number = isHash ? text.replace(/e/i, "e+") : text.replace(/0+$/, "");
+  return err(
+    `${text} may be text or a number. Write '"${text}"' for the text, or ${number} for the number`,
+  );
+}
+
+/** Node.js puts U+FFFD in place of each byte of an argument that is not UTF-8. */
+export function intactArgument(text: string): Result<string, string> {
+  return text.includes("\uFFFD")
+    ? err("the value is not UTF-8, or has U+FFFD. Store it with `keyhold put --file`")
+    : ok(text);
+}
+
+/**
+ * Reads text as JSON if it is valid JSON, and otherwise as a string. Text that starts like JSON and
+ * is invalid is rejected, because it is more often a mistake than a string.
+ */
+export function jsonOrString(text: string): Result<Typed, string> {
   try {
     return ok({ value: jsonAsWritten.parse(text) });
   } catch (error) {
     if (!/^\s*[[{"]/.test(text)) return ok({ value: text });
     return err(
-      `the value looks like JSON but is not valid (${messageOf(error)}); use --string to store it as text`,
+      `the value looks like JSON but is not valid (${messageOf(error)}); to store it as text, write it as a JSON string, or use \`put --string\``,
     );
   }
 }
@@ -53,7 +78,7 @@ export function typedFile(
   const type = contentType ?? contentTypeOf(name);
   const text = utf8Of(bytes);
   if (type === undefined)
-    return text === undefined ? ok({ value: bytes }) : typedArgument(text.replace(/\r?\n$/, ""));
+    return text === undefined ? ok({ value: bytes }) : jsonOrString(text.replace(/\r?\n$/, ""));
   if (!isJson(type)) {
     if (!/^text\//i.test(type)) return ok({ value: bytes, contentType: type });
     return text === undefined
@@ -61,10 +86,9 @@ export function typedFile(
       : ok({ value: text, contentType: type });
   }
   const decoded = decodeText(bytes);
-  if (!decoded.ok || decoded.value.encoding === "Windows-1252")
-    return err(`${name} is not UTF-8, which JSON requires`);
+  if (!decoded.ok) return err(`${name} is not UTF-8, which JSON requires`);
   try {
-    return ok({ value: jsonAsWritten.parse(decoded.value.text), contentType: type });
+    return ok({ value: jsonAsWritten.parse(decoded.value), contentType: type });
   } catch (error) {
     return err(`${name} is not valid JSON: ${messageOf(error)}`);
   }
@@ -88,10 +112,13 @@ export function verbatimFile(
     return ok({ value: bytes });
   if (type !== undefined || text === undefined) return typedFile(name, bytes, type);
   const hasExtension = extname(name) !== "";
+  // A piped number is as ambiguous as an argument.
+  const piped = name === "-" && typeof json === "number" ? typedArgument(text.trim()) : undefined;
+  if (piped?.ok === false) return piped;
   // `get` prints a JSON string without its quotes.
   if (json !== undefined && !(hasExtension && typeof json === "string"))
     return ok({ value: bytes, contentType: "application/json" });
-  if (!hasExtension && /^\s*(?:\{\s*"|\[\s*[{"])/.test(text)) return typedArgument(text);
+  if (!hasExtension && /^\s*(?:\{\s*"|\[\s*[{"])/.test(text)) return jsonOrString(text);
   // One piped line is a value like an argument, not a file.
   if (name === "-" && !text.includes("\n")) return ok({ value: text });
   // `get` ends a JSON string with a line break unless it has one, so only such text survives as a

@@ -10,6 +10,7 @@ import { blockingAdvice } from "../../../openapi/client/jobs/runner.ts";
 import { defined, timeMsMax } from "../../../openapi/client/options.ts";
 import { tickText } from "../../base/tick-text.ts";
 import { describeRun } from "../../isomorphic/doctor/jobs.ts";
+import type { Connection } from "../cluster/connection.ts";
 import type { Session } from "../cluster/session.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
@@ -42,15 +43,17 @@ const ttlMsMin = 500;
 const stopSignals: readonly string[] = ["SIGINT", "SIGQUIT", "SIGTERM", "SIGHUP"];
 const signalLagMsMax = 1_000;
 
+type RunnerSettings = RunnerFlags & { readonly connection: Connection };
+
 const retryable: readonly string[] = ["job_failed", "job_timed_out", "job_interrupted"];
 
 /** `job run`: runs the program at each tick that this host gets, until a signal stops it. */
 export async function runOnSchedule(
-  { client, flags }: Session<ScheduleFlags>,
+  { client, connection, flags }: Session<ScheduleFlags>,
   name: string,
   command: readonly string[],
 ): Promise<Exit | number> {
-  return withRunner(name, command, flags, async (runner) => {
+  return withRunner(name, command, { ...flags, connection }, async (runner) => {
     const { cron, timeZone = "UTC" } = flags;
     const blocker = await checkAccess(client, name);
     if (blocker !== undefined) return blocker;
@@ -101,7 +104,7 @@ async function checkAccess(client: KeyholdClient, name: string): Promise<Exit | 
 
 /** `job once`: runs the program if no other host has the tick. It is silent if all is well. */
 export async function runOneTick(
-  { client, flags }: Session<OnceFlags>,
+  { client, connection, flags }: Session<OnceFlags>,
   name: string,
   command: readonly string[],
 ): Promise<Exit | number> {
@@ -109,7 +112,7 @@ export async function runOneTick(
   if (cron === undefined && tick === undefined)
     return fail("usage", "name the tick with --cron, such as --cron '0 3 * * *', or with --tick");
 
-  return withRunner(name, command, flags, async (runner) => {
+  return withRunner(name, command, { ...flags, connection }, async (runner) => {
     const options = { ...runner.options, ...defined({ cron, tick, waitMs: wait }) };
     runner.stopping.addEventListener("abort", () => runner.endWait());
     const result = await client.jobs.run(name, options, (hold, run) => runner.run(hold, run));
@@ -133,7 +136,7 @@ export async function runOneTick(
 async function withRunner(
   name: string,
   command: readonly string[],
-  flags: RunnerFlags,
+  flags: RunnerSettings,
   work: (runner: Runner) => Promise<Exit | number>,
 ): Promise<Exit | number> {
   if (flags.timeLimit === 0) return fail("usage", "--time-limit must be longer than 0s");
@@ -176,7 +179,7 @@ class ProgramError extends Error {
 class Runner {
   readonly #name: string;
   readonly #command: readonly string[];
-  readonly #flags: RunnerFlags;
+  readonly #flags: RunnerSettings;
   readonly #relay = new SignalRelay();
   readonly #stop = new AbortController();
   readonly #handOver = new AbortController();
@@ -187,7 +190,7 @@ class Runner {
   /** The tick of the last run on this host. */
   #lastTick: number | undefined;
 
-  constructor(name: string, command: readonly string[], flags: RunnerFlags) {
+  constructor(name: string, command: readonly string[], flags: RunnerSettings) {
     this.#name = name;
     this.#command = command;
     this.#flags = flags;
@@ -213,7 +216,7 @@ class Runner {
 
   /** Runs the program. Rejects unless it has done its work. */
   async run(hold: Hold, { tick, attempt, triggered, signal }: JobContext): Promise<void> {
-    const { grace, ttl } = this.#flags;
+    const { grace, ttl, connection } = this.#flags;
     const stopProgram = () => {
       // `runHeld` stops a program whose lock is lost, and sooner.
       if (hold.remainingMs() > 0) void this.#program?.stop(grace);
@@ -222,6 +225,7 @@ class Runner {
     signal.throwIfAborted();
     signal.addEventListener("abort", stopProgram);
     const end = await runHeld(hold, this.#command, {
+      connection,
       variables: {
         KEYHOLD_TICK: String(tick),
         KEYHOLD_ATTEMPT: String(attempt),

@@ -127,6 +127,7 @@ async function mirrorOnce(
     prefix,
     ...startAt(claimed.value, hold),
     resync: true,
+    whole: true,
     onStatus,
     signal,
   });

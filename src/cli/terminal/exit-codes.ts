@@ -12,7 +12,7 @@ export const exits = {
     code: 3,
     by: "client",
     meaning:
-      "the key, lease, lock, ticket, job, member, role, principal or token does not exist; or no client reports to `clients --wait`",
+      "the key, lease, lock, ticket, job, member, role, principal or token does not exist; a prefix has no keys; or no client reports to `clients --wait`",
   },
   conflict: {
     code: 4,

@@ -76,7 +76,7 @@ const hints: Readonly<Record<string, string>> = {
   not_caught_up: "retry when the node has caught up; `keyhold status` shows its lag",
   instance_unknown: "start the node and retry; `keyhold status` shows whether it is reachable",
   unauthenticated:
-    "pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`, or run `keyhold login`; the initial token is in the file admin-token in one node's data directory",
+    "pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`, or run `keyhold login`; for a context's token, unset KEYHOLD_ENDPOINTS or set KEYHOLD_CONTEXT=NAME; the initial token is in the file admin-token in one node's data directory",
   permission_denied: "`keyhold whoami` lists your permissions",
   compacted: "`keyhold status -o json` shows the oldest available revision as compactRevision",
   not_found:

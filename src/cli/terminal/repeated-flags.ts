@@ -5,11 +5,13 @@ import { say } from "./messages.ts";
 
 /** Conditions on a number, which cannot hold for two values at once. */
 const conditions: readonly (string | undefined)[] = ["--if-revision", "--fence"];
+/** These flags do not decide what is written or where, so a wrapper's value may be overridden. */
+const overridable: readonly (string | undefined)[] = ["--output", "--timeout", "--token", "--ca"];
 
 /**
  * Commander keeps only the last value of a repeated flag, unless the flag collects its values. This
- * makes `command` enforce all values of a condition, and warn of any other value that is dropped. A
- * warning quotes no value, because it may be a secret.
+ * makes `command` enforce all values of a condition. For any other value that is dropped, a command
+ * that changes keys fails, and the others warn. No message quotes a value, which may be a secret.
  */
 export function checkRepeatedFlags(command: Command): void {
   const dropped = new Map<Option, readonly unknown[]>();
@@ -23,11 +25,16 @@ export function checkRepeatedFlags(command: Command): void {
       last = { text, value };
     });
   }
+  const changesKeys = command.options.some(({ long }) => long === "--override");
   command.hook("preAction", (_, running) => {
     for (const option of command.options) {
       const earlier = dropped.get(option);
       if (earlier !== undefined && conditions.includes(option.long))
         enforce(command, option, earlier);
+      else if (earlier !== undefined && changesKeys && !overridable.includes(option.long))
+        command.error(`error: ${option.long} is repeated with another value, so pass it once`, {
+          exitCode: exitCodes.usage,
+        });
       else if (earlier !== undefined || isOverridden(option, command, running))
         say(`Warning: ${option.long} is repeated, and a later value replaces an earlier one.`);
     }

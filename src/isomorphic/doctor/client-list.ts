@@ -8,7 +8,10 @@ import {
 } from "../../../openapi/client/index.ts";
 import { ok, type Result } from "../../base/result.ts";
 
-export type ClientList = Pick<ClientPage, "storeId" | "revision" | "items" | "missing">;
+export type ClientList = Pick<
+  ClientPage,
+  "storeId" | "revision" | "items" | "missing" | "departed"
+>;
 export type ClientState = ConnectedClient["state"];
 export type MissingMember = ClientPage["missing"][number];
 export type ListFailure = { readonly code: string; readonly detail: string };
@@ -29,6 +32,7 @@ export async function listClients(
   filter: ClientFilter,
 ): Promise<Result<ClientList, ListFailure>> {
   const items: ConnectedClient[] = [];
+  const departed: ConnectedClient[] = [];
   const missing = new Map<string, MissingMember>();
   let position = { storeId: "", revision: 0 };
   for await (const page of pagesOf((next) =>
@@ -37,9 +41,15 @@ export async function listClients(
     if (!page.ok) return page;
     position = { storeId: page.value.storeId, revision: page.value.revision };
     items.push(...page.value.items);
+    departed.push(...(page.value.departed ?? []));
     for (const member of page.value.missing) missing.set(member.node, member);
   }
-  return ok({ ...position, items: items.sort(byUrgency), missing: [...missing.values()] });
+  return ok({
+    ...position,
+    items: items.sort(byUrgency),
+    departed,
+    missing: [...missing.values()],
+  });
 }
 
 const names = new Intl.Collator("en", { numeric: true });

@@ -3,15 +3,7 @@ import { nestsBeyond } from "../../base/nesting.ts";
 import type { Result } from "../../base/result.ts";
 import { bytesOfBase64, kindOf, storeReaders } from "./other-stores.ts";
 import { attempt, parseFile, syntaxes } from "./parse.ts";
-import {
-  depthMax,
-  type Fields,
-  FormatError,
-  isFields,
-  numberWarning,
-  type Typed,
-  type Warn,
-} from "./reading.ts";
+import { depthMax, type Fields, FormatError, isFields, type Typed, type Warn } from "./reading.ts";
 import { utf8Of } from "./text.ts";
 
 /** The values of `--format`. */
@@ -26,11 +18,6 @@ export type Document = {
   readonly entries: ReadonlyMap<string, Typed>;
   /** True for an export without `format: 2`, which has 1 where the store has 1.0. */
   readonly hasRespelledNumbers?: boolean;
-  /**
-   * The top-level fields of an export that were not read. They may hold keys that the file was
-   * meant to keep.
-   */
-  readonly ignoredFields?: readonly string[];
 };
 
 export type DocumentOptions = {
@@ -64,13 +51,9 @@ export function readDocument(
   if (!parsed.ok) return parsed;
   return attempt(() => {
     const { hasKeyNames, ...document } = documentOf(choose(parsed.value, options), options);
-    const { exportedFrom, entries } = document;
-    const result = options.flatten === true ? flattened(entries, options, hasKeyNames) : entries;
-    for (const [key, { value }] of exportedFrom === undefined ? result : []) {
-      const warning = numberWarning(value);
-      if (warning !== undefined) warn(`has ${key} = ${warning}. Put it in quotes if it is text`);
-    }
-    return { ...document, entries: result };
+    return options.flatten === true
+      ? { ...document, entries: flattened(document.entries, options, hasKeyNames) }
+      : document;
   });
 }
 
@@ -108,7 +91,7 @@ function documentOf(
     );
   }
   return isExport(parsed)
-    ? { ...exportOf(parsed, warn), hasKeyNames: true }
+    ? { ...exportOf(parsed), hasKeyNames: true }
     : {
         exportedFrom: undefined,
         entries: typedEntries(Object.entries(parsed)),
@@ -134,10 +117,15 @@ function isExport(parsed: Fields): boolean {
   return Object.hasOwn(parsed, "config") && heading.length >= 2;
 }
 
-function exportOf(
-  { store, revision, prefix, format, config, other, ...unknown }: Fields,
-  warn: Warn,
-): Document {
+function exportOf({
+  store,
+  revision,
+  prefix,
+  format,
+  config,
+  other,
+  ...unknown
+}: Fields): Document {
   // Without the prefix, --prune would delete keys that the export never had.
   if (typeof store !== "string" || typeof revision !== "number" || typeof prefix !== "string") {
     throw new FormatError(
@@ -157,15 +145,14 @@ function exportOf(
       value: base64 === undefined ? value : parsedIfDeep(bytesOfBase64(base64, key), contentType),
     });
   }
-  const ignoredFields = [...Object.keys(unknown), ...(isFields(other ?? {}) ? [] : ["other"])];
-  for (const name of ignoredFields)
-    warn(
-      `has the top-level field ${name}, which was ignored. An export has its keys in the maps config and other`,
+  const [stray] = [...Object.keys(unknown), ...(isFields(other ?? {}) ? [] : ["other"])];
+  if (stray !== undefined)
+    throw new FormatError(
+      `has the top-level field ${stray}, but an export has its keys in the maps config and other. Indent or remove it`,
     );
   return {
     exportedFrom: { storeId: store, revision, prefix },
     entries,
-    ...(ignoredFields.length === 0 ? {} : { ignoredFields }),
     ...(format === undefined ? { hasRespelledNumbers: true } : {}),
   };
 }

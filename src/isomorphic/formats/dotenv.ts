@@ -1,4 +1,4 @@
-import { type Fields, FormatError, type Warn } from "./reading.ts";
+import { type Fields, FormatError } from "./reading.ts";
 
 const quotes = ["'", '"', "`"];
 
@@ -6,23 +6,23 @@ const quotes = ["'", '"', "`"];
  * Parses a .env file by the rules of Node's `util.parseEnv`, which browsers lack and which silently
  * drops text that it does not understand. This function throws FormatError for such text.
  */
-export function parseDotenv(text: string, warn: Warn): Fields {
+export function parseDotenv(text: string): Fields {
   const fields = new Map<string, string>();
   const lines = text.split("\n");
   for (let index = 0; index < lines.length; index++) {
     const line = (lines[index] ?? "").trimStart();
     if (line === "" || line.startsWith("#")) continue;
     const where = `line ${index + 1}`;
-    const [start, name] = /^(?:export\s+)?([^\s=#"'`]+)\s*=[ \t]*/.exec(line) ?? [];
+    const [start, name] = /^(?:export\s+)?([^\s=#"'`]+)\s*=\s*/.exec(line) ?? [];
     if (start === undefined || name === undefined)
       throw new FormatError(`has an invalid ${where}: expected NAME=value`);
-    if (fields.has(name)) warn(`sets ${name} again in ${where}; the last value applies`);
     const rest = line.slice(start.length);
     const quote = rest.charAt(0);
     if (!quotes.includes(quote)) {
-      if (/\S#/.test(/^[^#]*#/.exec(line)?.[0] ?? "")) {
-        warn(
-          `has a # in the value of ${name} in ${where}, which starts a comment. Put the value in quotes to keep it`,
+      // Node.js starts a comment at such a #. Shells, Docker Compose and python-dotenv keep it.
+      if (/^[^#]*[^\s#]#/.test(line)) {
+        throw new FormatError(
+          `has a # in the value of ${name} in ${where}. Put the value in quotes, or a space before a comment`,
         );
       }
       fields.set(name, (rest.split("#", 1)[0] ?? "").trim());
@@ -65,11 +65,11 @@ export function dotenvLine(name: string, value: string): string | undefined {
 }
 
 /**
- * Whether a POSIX shell reads a `dotenvLine` as `parseDotenv` does. The format has no escapes, so a
- * value with an apostrophe needs quotes in which a shell expands variables and runs commands.
+ * Whether a POSIX shell reads the value of a `dotenvLine` as `parseDotenv` does. The format has no
+ * escapes, so a value with an apostrophe needs quotes in which a shell expands variables and runs commands.
  */
-export function isSameInShell(name: string, value: string): boolean {
-  return isShellName(name) && !(value.includes("'") && /["$`\\]/.test(value));
+export function isReadAlike(value: string): boolean {
+  return !(value.includes("'") && /["$`\\]/.test(value));
 }
 
 export function isShellName(name: string): boolean {

@@ -4,6 +4,7 @@
  */
 import { Document, type ScalarTag, visit } from "yaml";
 import { DeepJson, ExactNumber, jsonAsWritten } from "../../base/exact-json.ts";
+import { misplacedNoBreakSpace } from "./reading.ts";
 
 /** Replaces `yaml.stringify` for stored values. */
 export const exactYaml = {
@@ -37,6 +38,7 @@ const needQuotes = [
   /^\d{4}-\d\d?-\d\d?(?:[Tt]| +)\d\d?:[-+\d:. Z]*$/, // A timestamp
   /^[^\n\t]*\t[^\n]*$/, // A plain scalar with a tab
   /^\n*[ \t]/, // A block whose first line is indented
+  misplacedNoBreakSpace,
 ];
 
 /** Returns a spelling that YAML 1.1 and 1.2 read alike, if the library's would not be. */

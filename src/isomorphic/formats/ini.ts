@@ -4,12 +4,14 @@ type Section = Map<string, string | Section>;
 
 /**
  * Parses INI into a map with one nested map for each section. All values are strings. INI has no
- * standard, so this function warns where dialects disagree. Throws FormatError.
+ * standard, so this function throws FormatError where dialects disagree and text could be lost.
  */
 export function parseIni(text: string, warn: Warn): Fields {
   const root: Section = new Map();
   let section = root;
-  let last: { readonly name: string; readonly indent: number } | undefined;
+  let last:
+    | { readonly name: string; readonly indent: number; readonly isList: boolean }
+    | undefined;
   let blankLines = 0;
   for (const [index, whole] of text.split("\n").entries()) {
     const line = whole.trim();
@@ -20,8 +22,11 @@ export function parseIni(text: string, warn: Warn): Fields {
     const title = /^\[([^\]]+)\]\s*(?:[;#].*)?$/.exec(line)?.[1]?.trim();
     const bareName = /^(\w[\w.-]*)(?:\s+[;#].*)?$/.exec(line)?.[1];
     if (last !== undefined && indent > last.indent) {
-      if (title !== undefined || /[=:]/.test(line)) {
-        warn(`has an indented ${where}, which was read as part of the value of ${last.name}`);
+      // Python continues the value here, whereas Git, PHP and MySQL start an option or a section.
+      if (!last.isList && (title !== undefined || /^[\w.-]+\s*=(?!=)/.test(line))) {
+        throw new FormatError(
+          `has an indented ${where}, which may continue the value of ${last.name}. Remove the indentation, or start that value on a line of its own`,
+        );
       }
       section.set(last.name, `${section.get(last.name)}${"\n".repeat(blankLines + 1)}${line}`);
     } else if (title !== undefined) {
@@ -35,24 +40,26 @@ export function parseIni(text: string, warn: Warn): Fields {
     } else if (bareName !== undefined) {
       if ((section.get(bareName) ?? "true") !== "true")
         throw new FormatError(`repeats ${bareName} in ${where}`);
-      warn(`has ${bareName} without a value in ${where}, which was read as "true"`);
       section.set(bareName, "true");
       last = undefined;
     } else if (/^!include(?:dir)?\s/.test(line)) {
-      warn(`includes other files in ${where}, which were not read`);
-      last = undefined;
+      throw new FormatError(
+        `includes other files in ${where}. Remove the line, and import each of those files too`,
+      );
     } else {
       const at = line.search(/[=:]/);
       if (at < 1 || line.startsWith("["))
         throw new FormatError(`has an invalid ${where}: expected [section] or name=value`);
       const name = line.slice(0, at).trim();
       if (section.has(name)) throw new FormatError(`repeats ${name} in ${where}`);
-      const warnOfComment = () =>
-        warn(
-          `has a comment after the value of ${name} in ${where}. Put the value in quotes to keep it`,
+      const value = iniValueOf(line.slice(at + 1));
+      if (value === undefined) {
+        throw new FormatError(
+          `has a ; or # in the value of ${name} in ${where}. Put the value in quotes, or the comment on a line of its own`,
         );
-      section.set(name, iniValueOf(line.slice(at + 1), warnOfComment));
-      last = { name, indent };
+      }
+      section.set(name, value);
+      last = { name, indent, isList: value === "" };
     }
     if (last !== undefined && /%\([\w.-]+\)s|\$\{[\w.:-]+\}/.test(line)) {
       warn(`has a reference in the value of ${last.name} in ${where}, which was not expanded`);
@@ -67,11 +74,17 @@ export function parseIni(text: string, warn: Warn): Fields {
   );
 }
 
-function iniValueOf(text: string, warnOfComment: () => void): string {
+/**
+ * Returns undefined if a `;` or `#` may be part of the value, as it is for Python, or start a
+ * comment, as it does for most other readers. Only a comment is set off by two spaces or a tab.
+ */
+function iniValueOf(text: string): string | undefined {
   const quoted = /^\s*(?:"([^"]*)"|'([^']*)')\s*(?:[;#].*)?$/.exec(text);
   if (quoted !== null) return quoted[1] ?? quoted[2] ?? "";
   // A value can start with #, as a color does.
-  const comment = /\s;|\s#\s|#(?<=\S\s+#)/.exec(text);
-  if (comment !== null) warnOfComment();
-  return text.slice(0, comment?.index).trim();
+  const marker = /(?<=\s);|(?<=\s)#\s|#(?<=\S\s+#)/.exec(text);
+  if (marker === null) return text.trim();
+  const before = text.slice(0, marker.index);
+  const isAligned = /^(?:\s\s|.?\t)$/.test(before.slice(-2));
+  return isAligned && /^.\s/.test(text.slice(marker.index)) ? before.trim() : undefined;
 }

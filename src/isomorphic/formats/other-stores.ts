@@ -64,8 +64,8 @@ function etcdEntries(document: unknown, warn: Warn): Entries | undefined {
   if (document["more"] === true)
     throw new FormatError("is incomplete etcd output. Run etcdctl get again without --limit");
   if (items.length > 0 && items.every((item) => item["value"] === undefined)) {
-    warn(
-      "is etcd output in which every value is empty. Check that it was not made with --keys-only",
+    throw new FormatError(
+      "is etcd output without any value. Run etcdctl get again without --keys-only, or create empty keys with `keyhold put`",
     );
   }
   return items.flatMap((item) => {

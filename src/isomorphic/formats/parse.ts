@@ -2,9 +2,9 @@ import { err, ok, type Result } from "../../base/result.ts";
 import { parseDotenv } from "./dotenv.ts";
 import { parseIni } from "./ini.ts";
 import { parseJson } from "./json.ts";
-import { parseProperties } from "./properties.ts";
+import { decodeProperties, parseProperties } from "./properties.ts";
 import { exportHeading, FormatError, type Warn } from "./reading.ts";
-import { decodeText, guessedEncodingWarning } from "./text.ts";
+import { decodeText } from "./text.ts";
 import { parseToml } from "./toml.ts";
 import { parseYaml } from "./yaml.ts";
 
@@ -23,10 +23,10 @@ export type ParseOptions = {
 const parsers: Readonly<Record<Syntax, (text: string, warn: Warn) => readonly unknown[]>> = {
   yaml: parseYaml,
   json: (text, warn) => [parseJson(text, warn)],
-  env: (text, warn) => [parseDotenv(text, warn)],
+  env: (text) => [parseDotenv(text)],
   toml: (text) => [parseToml(text)],
   ini: (text, warn) => [parseIni(text, warn)],
-  properties: (text, warn) => [parseProperties(text, warn)],
+  properties: (text) => [parseProperties(text)],
 };
 
 /** Parses a file into its non-empty documents, as JSON values. Only YAML can have more than one. */
@@ -34,11 +34,11 @@ export function parseFile(
   content: Uint8Array | string,
   options: ParseOptions,
 ): Result<readonly unknown[], string> {
-  const decoded =
-    typeof content === "string" ? ok({ text: content, encoding: "UTF-8" }) : decodeText(content);
+  const isProperties = (options.syntax ?? extensionOf(options.name)) === "properties";
+  const decode = isProperties ? decodeProperties : decodeText;
+  const decoded = typeof content === "string" ? ok(content) : decode(content);
   if (!decoded.ok) return decoded;
-  if (decoded.value.encoding === "Windows-1252") options.warn(guessedEncodingWarning);
-  const text = decoded.value.text.replace(/^\uFEFF/, "").replace(/\r+\n|\r/g, "\n");
+  const text = decoded.value.replace(/^\uFEFF/, "").replace(/\r+\n|\r/g, "\n");
   const parsed = attempt(() => {
     const conflict = /^<{7} .*\n/m.exec(text);
     if (conflict !== null && /^>{7} /m.test(text))
@@ -47,14 +47,11 @@ export function parseFile(
       (document) => document !== null,
     );
   });
-  // These come from text that was copied from a chat or a web page, and are easy to overlook.
-  const hasNoBreakSpace = /^ *\u00a0|^[^\s:="]+ ?[:=]\u00a0/m.test(text);
-  if (parsed.ok && hasNoBreakSpace)
-    options.warn("has a no-break space (U+00A0) where a plain space may be meant");
   if (parsed.ok) return parsed;
   if (/^\s*```/.test(text))
     return err("starts with a Markdown code fence. Remove the lines with ```");
-  return hasNoBreakSpace
+  // These come from text that was copied from a chat or a web page, and are easy to overlook.
+  return /^ *\u00a0|^[^\s:="]+ ?[:=]\u00a0/m.test(text)
     ? err(`${parsed.error}. It has no-break spaces (U+00A0); replace them with plain spaces`)
     : parsed;
 }
@@ -69,11 +66,19 @@ export function attempt<Value>(read: () => Value): Result<Value, string> {
   }
 }
 
-function syntaxOf(path: string, text: string): Syntax {
-  const name = (path.split(/[/\\]/).at(-1) ?? "")
+/** The file's name in lower case, without a suffix that marks a copy. */
+function nameOf(path: string): string {
+  return (path.split(/[/\\]/).at(-1) ?? "")
     .toLowerCase()
     .replace(/\.(?:example|sample|dist|template|bak|txt)$/, "");
-  const extension = /\.([^.]+)$/.exec(name)?.[1] ?? "";
+}
+
+function extensionOf(path: string): string {
+  return /\.([^.]+)$/.exec(nameOf(path))?.[1] ?? "";
+}
+
+function syntaxOf(path: string, text: string): Syntax {
+  const [name, extension] = [nameOf(path), extensionOf(path)];
   // An export can be saved under any name.
   if (exportHeading.test(text)) return "yaml";
   if (extension === "toml" || extension === "ini" || extension === "properties") return extension;

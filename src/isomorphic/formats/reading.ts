@@ -1,4 +1,4 @@
-import { ExactNumber, parsedDepthMax } from "../../base/exact-json.ts";
+import { parsedDepthMax } from "../../base/exact-json.ts";
 
 /** The size limit of a config file, in bytes. */
 export const fileBytesMax = 64 * 1024 * 1024;
@@ -15,7 +15,7 @@ export class FormatError extends Error {
   override readonly name = "FormatError";
 }
 
-/** Reports something that was read, but perhaps not as its author meant it. */
+/** Reports something that other readers treat differently. No text of a value is lost by it. */
 export type Warn = (message: string) => void;
 
 /** A parsed map. */
@@ -37,12 +37,13 @@ export function tooDeep(): FormatError {
 }
 
 /**
- * Describes a number that may be a version or an id, and that a program's JSON parser would change.
+ * Matches a commit hash or a color that is also a valid number, such as 1234e56. Numbers that people
+ * write with an exponent are shorter, or have a dot or a sign.
  */
-export function numberWarning(value: unknown): string | undefined {
-  if (!(value instanceof ExactNumber) || /^-?\d+\.0$/.test(value.text)) return undefined;
-  return `${value.text}, a number that JavaScript programs read as ${Number(value.text)}`;
-}
+export const hashLikeNumber = /^(?=.{6})\d+e\d+$/i;
+
+/** Matches YAML text in which a no-break space stands for indentation, or follows a `-` or a name. */
+export const misplacedNoBreakSpace = /^(?:-|[^\s:]+:)?\u00a0/;
 
 /** Turns a map of a file into an object. JavaScript puts names such as `404` first, in rising order. */
 export function objectOf(map: ReadonlyMap<string, unknown>, warn: Warn | undefined): object {

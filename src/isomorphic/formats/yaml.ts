@@ -17,7 +17,9 @@ import {
   exportHeading,
   FormatError,
   fileBytesMax,
+  hashLikeNumber,
   isFields,
+  misplacedNoBreakSpace,
   objectOf,
   tooDeep,
   type Warn,
@@ -168,6 +170,7 @@ class Converter {
         "Put a value such as {{ x }} in quotes",
       );
     }
+    if (isScalar(key) && this.#isUntyped(key)) this.#checkSpaces(key);
     if (isScalar(key) && key.anchor !== undefined)
       this.#anchors.set(key.anchor, { value: name, size: name.length, height: 0 });
     this.#size += name.length;
@@ -179,12 +182,8 @@ class Converter {
     if (value instanceof Uint8Array && depth > 1)
       throw this.#error(node, "has a nested !!binary value, which JSON cannot hold");
     if (value instanceof Date || typeof value === "symbol") return source;
-    if (
-      typeof value === "string" &&
-      node.type === "PLAIN" &&
-      node.tag === undefined &&
-      !this.#isExport
-    ) {
+    if (typeof value === "string" && this.#isUntyped(node)) {
+      this.#checkSpaces(node);
       const remedy = olderBoolean.test(value)
         ? "true or false"
         : olderNumber.test(value)
@@ -196,24 +195,36 @@ class Converter {
         );
     }
     if (typeof value !== "number") return value;
+    // YAML 1.1 reads this as text. With a leading zero, it stays text here too.
+    if (this.#isUntyped(node) && hashLikeNumber.test(source) && !source.startsWith("0"))
+      throw this.#error(
+        node,
+        `has ${source}, which may be text or a number,`,
+        "Put it in quotes, or write e+ for an exponent",
+      );
     if (jsonNumber.test(source)) return numberAsWritten(source);
     if (!/\d/.test(source))
       throw this.#error(node, `has ${source}, which cannot be represented in JSON,`);
-    const where = this.#where(node);
     if (node.tag === undefined && /^(?:-?0\d|\+\d+$)/.test(source)) {
       this.#warn(
-        `${where}, which was read as text to keep its leading ${source.startsWith("+") ? "plus" : "zero"}`,
+        `${this.#where(node)}, which was read as text to keep its leading ${source.startsWith("+") ? "plus" : "zero"}`,
       );
       return source;
     }
     const number = /^0[ox][\da-f]+$/i.test(source)
       ? BigInt(source).toString()
       : jsonNumberOf(source, value);
-    if (node.tag === undefined)
-      this.#warn(
-        `${where}, which was read as the number ${number}. Put it in quotes if it is text`,
-      );
     return numberAsWritten(number);
+  }
+
+  /** Whether a person wrote the scalar without quotes or a tag. */
+  #isUntyped({ type, tag }: Scalar): boolean {
+    return type === "PLAIN" && tag === undefined && !this.#isExport;
+  }
+
+  #checkSpaces(node: Scalar): void {
+    if (misplacedNoBreakSpace.test(node.source ?? ""))
+      throw this.#error(node, "has a no-break space", "Put the text in quotes to keep it");
   }
 
   #where({ source, range }: Scalar): string {

@@ -371,7 +371,9 @@ function queryConfigList(
   }
   const page = pageOf(candidates(), { limit, bytesMax, cost: tables, revision });
   const stub = page.items.find(({ record }) => isPurged(record));
-  return stub === undefined ? ok(page) : purged(meta, stub);
+  if (stub !== undefined) return purged(meta, stub);
+  const isWhole = scopes.value.some((scope) => "prefix" in scope && scope.prefix === prefix);
+  return ok(isWhole ? page : { ...page, narrowed: true });
 }
 
 function queryRollback(

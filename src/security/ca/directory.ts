@@ -12,12 +12,11 @@ type Paths = { readonly cert: string; readonly key: string };
 
 /**
  * The paths of a certificate, its key and its CA. `isNewCa` is true if the CA had to be created
- * first. The CA expires at the Unix time `caEndsAtMs`.
+ * first.
  */
 export type CertificateFiles = Paths & {
   readonly ca: string;
   readonly isNewCa: boolean;
-  readonly caEndsAtMs: number;
 };
 
 const dayMs = 86_400_000;
@@ -27,7 +26,7 @@ const clockSkewMs = 3_600_000;
 
 /**
  * Issues a certificate for `subject`, replacing any older one, and creates the CA if `directory`
- * has none. Rejects if the directory is not writable, or has a CA certificate without its key.
+ * has none. Rejects if the directory is not writable, or its CA has expired or lacks its key.
  */
 export async function certify(
   directory: string,
@@ -41,9 +40,13 @@ export async function certify(
   const isNewCa = !existsSync(ca.cert);
   if (isNewCa) write(ca, await createAuthority("keyhold", validFor(authorityDays)));
   const authority = { cert: readFileSync(ca.cert, "utf8"), key: readFileSync(ca.key, "utf8") };
+  const caEnd = new Date(new X509Certificate(authority.cert).validTo);
+  if (caEnd.getTime() <= Date.now())
+    throw new Error(
+      `the CA ${ca.cert} expired on ${caEnd.toISOString()}. Create a new CA in another directory, and replace all certificates`,
+    );
   write(paths, await issue(authority, subject, validFor(days)));
-  const caEndsAtMs = Date.parse(new X509Certificate(authority.cert).validTo);
-  return { ca: ca.cert, ...paths, isNewCa, caEndsAtMs };
+  return { ca: ca.cert, ...paths, isNewCa };
 }
 
 function pathsOf(directory: string, name: string): Paths {

@@ -13,8 +13,8 @@ export type Unchecked =
 /** The port that validates values against JSON Schemas. */
 export interface SchemaChecks {
   /**
-   * Returns an error or null for each value. A queued check is put off if `isWanted` returns false.
-   * Never rejects.
+   * Returns an error or null for each value. Without values, it checks a schema that is about to be
+   * set. A queued check is put off if `isWanted` returns false. Never rejects.
    */
   check(
     schema: string,

@@ -249,6 +249,8 @@ function ask({ operation, hostile, texts: chosen, escaped, body }: Sent): Promis
       path = path.replace(`{${parameter.name}}`, () => written(value, escaped));
     else if (parameter.in === "query" && (isHostile || parameter.name === "consistency"))
       query.push(`${parameter.name}=${written(value, escaped)}`);
+    // Without it, a campaign or a barrier would wait for a day.
+    else if (parameter.name === "holdMs") query.push("holdMs=5");
     else if (parameter.in === "header" && isHostile)
       headers[parameter.name] = Buffer.from(value)
         .toString("latin1")

@@ -107,6 +107,28 @@ describe("an API with a certificate", async () => {
     ).toMatchObject({ status: 403 });
   });
 
+  test.for([
+    ["a program", { origin: "http://n1.example.org" }, 101],
+    ["a forged page", { origin: "http://n1.example.org", "user-agent": "Mozilla/5.0" }, 403],
+    ["another site", { origin: "http://elsewhere.org" }, 403],
+  ])("checks the http origin in the handshake of %s", async ([, given, status]) => {
+    const headers = {
+      ...given,
+      host: "n1.example.org",
+      connection: "Upgrade",
+      upgrade: "websocket",
+      "sec-websocket-version": 13,
+      "sec-websocket-key": Buffer.alloc(16).toString("base64"),
+    };
+    const url = `${api.url}/v1/socket.io/?transport=websocket&EIO=4`;
+    const sent = httpsRequest(url, { agent: false, ca: lab.cert, headers }).end();
+    const response = await new Promise((resolve, reject) => {
+      sent.on("upgrade", resolve).on("response", resolve).on("error", reject);
+    });
+    response.socket.destroy();
+    expect(response.statusCode).toBe(status);
+  });
+
   test("tells a plain HTTP client to use https", async () => {
     const told = await ask(api, {}, "http");
     expect(told).toMatchObject({

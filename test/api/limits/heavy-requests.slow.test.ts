@@ -42,7 +42,7 @@ const nine = [..."abcdefghi"];
 test.each([
   ["/v1/diff/k?from=1", undefined],
   ["/v1/rollback/k", { toRevision: 1 }],
-  ["/v1/rollback", { prefix: "k", toRevision: 1 }],
+  ["/v1/rollback", { prefix: "k/", toRevision: 1 }],
   ["/v1/rollouts/k/start", { value: 1, steps: [{ percent: 10 }] }],
   ["/v1/txn", { writes: nine.map((key) => ({ key, value: 1 })) }],
   [

@@ -20,7 +20,8 @@ const progress: Progress = {
   connections: 0,
   isOver: false,
 };
-const nameOf = (number: number) => `${prefix}${String(number % names).padStart(5, "0")}`;
+/** A name ends with a separator, so that it can also be deleted as a prefix. */
+const nameOf = (number: number) => `${prefix}${String(number % names).padStart(5, "0")}:`;
 const report = () => writeSync(1, `${JSON.stringify(progress)}\n`);
 
 /** Each application holds a lock beside its calls, as a leader does. */

@@ -176,9 +176,11 @@ function operationOf({ method, path }: Observed): {
   const wanted = method === "HEAD" ? "GET" : method;
   const isRaw = wanted === "GET" && /[?&]raw=true/.test(path);
   const [bare = ""] = (isRaw ? path.replace(/^\/v1\/config\//, "/v1/raw/") : path).split("?");
-  const found = operations.find(
-    (operation) => operation.method === wanted && operation.pattern.test(bare),
-  );
+  const matches = operations.filter(({ pattern }) => pattern.test(bare));
+  // The path of a lock's action is not also a name to read.
+  const isAction = /^\/v1\/(locks|elections|groups)\//.test(bare) && matches[0]?.method === "POST";
+  const found =
+    isAction && wanted === "GET" ? undefined : matches.find(({ method }) => method === wanted);
   return found ?? { id: "unmatched", responses: document["x-unmatched"] as Json };
 }
 

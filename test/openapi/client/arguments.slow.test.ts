@@ -31,16 +31,20 @@ const work = () => "done";
 
 test.each(
   named([
-    [(c) => c.locks.acquire("a", { ttl: 5 }), 'option "ttl". Use "ttlMs", in milliseconds.'],
-    [(c) => c.leases.grant({ ttlSeconds: 5 }), 'option "ttlSeconds". Use "ttlMs"'],
-    [(c) => c.identity.createToken({ principal: "p", ttl: 5 }), 'in token. Use "expiresInMs"'],
-    [(c) => c.config.put("k", 1, { ttl: 5 }), 'option "ttl". Use "leaseId": a key expires'],
-    [(c) => c.config.put("k", 1, { ifRevision: 5 }), 'option "ifRevision". Use "expect"'],
-    [(c) => c.config.put("k", 1, { name: "n", fence: 5 }), '"fence". Use { guard: hold }.'],
-    [(c) => c.config.rollback("k", { revision: 5 }), 'option "revision". Use "toRevision".'],
-    [(c) => c.config.rollback("k", { toRevision: 5, guard: {} }), "last argument of config.put"],
+    [(c) => c.locks.acquire("a", { ttl: 5 }), 'option "ttl". It supports ttlMs,'],
+    [(c) => c.identity.createToken({ principal: "p", ttl: 5 }), '"ttl" in token. It supports'],
     [(c) => c.config.delete("k", { dryRun: true }), '"dryRun". It supports expect, guard,'],
-    [(c) => c.locks.acquire("a", {}), "ttlMs is missing: it must be a number from 500 to 86400000"],
+    [(c) => c.config.live("w/", { default: {} }), 'option "default"'],
+    [(c) => c.config.live("w/", { cache: "a.json" }), "such as cacheFile(path)"],
+    [(c) => c.config.live("w/").ready(2_000), "in live.ready(options), options is 2000"],
+    [(c) => c.config.put("w", 1, "text/plain"), "options is a string: it must be an object"],
+    [(c) => c.config.put("w", 1, AbortSignal.abort()), "options is an AbortSignal"],
+    [(c) => c.config.put("w", 1, {}, work), "the next argument is a function"],
+    [(c) => c.config.put("k", 1, { leaseId: { leaseId: "l1" } }), "options.leaseId is an object"],
+    [(c) => c.config.put("k", 1, { comment: 5 }), "options.comment is 5"],
+    [(c) => c.config.deletePrefix("w/", { dryRun: "true" }), "options.dryRun is a string"],
+    [(c) => c.config.rollouts.start("k", 1, { steps: [], labels: new Map() }), "is a collection"],
+    [(c) => c.leases.grant({}), "ttlMs is missing: it must be a number from 500 to 86400000"],
     [(c) => c.locks.acquire("a", { ttlMs: "15s" }), "options.ttlMs is a string: it must be a"],
     [(c) => c.locks.acquire("a", { ttlMs, waitMs: "5000" }), "options.waitMs is a string"],
     [(c) => c.locks.acquire("a", 5_000), "options is 5000: it must be an object such as { ttlMs,"],
@@ -54,7 +58,7 @@ test.each(
     [(c) => c.watch({ prefix: "a", from: 7 }), 'from is 7: it must be "snapshot", "now" or'],
     [(c) => c.cluster.transfer("n2"), "options is a string: it must be an object such as { to"],
     [(c) => c.elections.lead("e", { ttlMs }), "work is missing: it must be a function"],
-    [(c) => c.jobs.schedule("j", { cron: "@daily", timezone: "UTC" }, work), 'Use "timeZone".'],
+    [(c) => c.jobs.schedule("j", { cron: "@daily", timezone: "UTC" }, work), 'option "timezone"'],
     [(c) => c.jobs.run("j", { tick: 1, tz: "UTC" }, work), '"tz". It supports cron, timeZone,'],
     [(c) => c.jobs.run("j", { tick: 1, rerun: null }, work), "options.rerun is null"],
     [(c) => c.config.update("k", 5), "compute is 5: it must be a function"],
@@ -84,8 +88,6 @@ test.each(
     [(c) => c.config.get({ key: "k" }), "key is an object: it must be a string"],
     [(c) => c.locks.acquire(["a", "b"], { ttlMs }), "name is an array"],
     [(c) => c.leases.revoke({ ok: true, value: {} }), "leaseId is a Result"],
-    [(c) => c.config.put("k", 1, { leaseId: { leaseId: "l1" } }), "options.leaseId is an object"],
-    [(c) => c.config.put("k", 1, { comment: 5 }), "options.comment is 5"],
     [(c) => c.groups.join("g", { ttlMs }, work), "options.member is missing"],
     [(c) => c.locks.acquire("a", { ttlMs: 499 }), "500"],
     [(c) => c.leases.grant({ ttlMs: 499 }), "500"],
@@ -96,78 +98,13 @@ test.each(
   });
 });
 
-test.each(
-  named([
-    [(c) => c.config.put("w", 1, { timeout: 5 }), 'option "timeout". Use "timeoutMs"'],
-    [(c) => c.config.put("w", 1, { coment: "x" }), 'option "coment". Use "comment".'],
-    [(c) => c.config.put("w", 1, "text/plain"), "options is a string: it must be an object"],
-    [(c) => c.config.put("w", 1, AbortSignal.abort()), "options is an AbortSignal"],
-    [(c) => c.config.put("w", Promise.resolve(1)), "value is a promise (await it)"],
-    [(c) => c.config.put("w", 1, {}, work), "the next argument is a function"],
-    [(c) => c.config.history("w", "stale"), "options is a string"],
-    [(c) => c.locks.using("w", { ttlMs, wait: 5 }, work), 'option "wait". Use "waitMs"'],
-    [(c) => c.locks.using("w", { ttlMs, timeoutMs: 5 }, work), '"timeoutMs". Use "waitMs"'],
-    [(c) => c.elections.lead("w", { ttlMs, owner: "me" }, work), '"owner". Use "candidate".'],
-    [(c) => c.config.live("w/", { default: {} }).ready(), '"default". Use "defaults".'],
-    [(c) => c.config.live("w/", { onChange: work }).ready(), "onChange method instead"],
-    [(c) => c.config.live("w/", { cache: "a.json" }).ready(), "such as cacheFile(path)"],
-    [(c) => c.config.live("w/", { subject: "web-1" }).ready(), "options.subject is a string"],
-    [(c) => c.config.live("w/").ready(2_000), "in live.ready(options), options is a number"],
-  ]),
-)("a call that works in spite of a mistake warns: $message", async ({ call, message }) => {
-  const { client, warnings } = connect();
-  await must(client.config.put("w", 0));
-  expect(await call(client)).toMatchObject({ ok: true });
-  expect(warnings).toEqual([expect.stringContaining(message)]);
+test("no message quotes a string", async () => {
+  const thrown = await connect().client.config.put("k", 1, "hunter2").catch(String);
+  expect(thrown).toMatch(/^TypeError: \D*$/);
 });
 
-test.each(["gaurd", "ugard", "guadr", "guar", "gard", "guards", "guerd", "mutex"])(
-  "a hold under the name %s warns once, and the write still runs",
-  async (option) => {
-    const { client, warnings } = connect();
-    const hold = await must(client.locks.acquire(`typo/${option}`, { ttlMs }));
-    for (const value of [1, 2]) await must(client.config.put("w", value, { [option]: hold }));
-    expect(warnings).toEqual([
-      `config.put does not support the option "${option}". Use { guard: hold }.`,
-    ]);
-  },
-);
-
-test("a hold warns under a name that was harmless before, and in a call without a guard", async () => {
-  const { client, warnings } = connect();
-  await must(client.config.put("w", 1, { context: { name: "web" } }));
-  expect(warnings).toEqual([]);
-  const context = { name: "a", fence: 1 };
-  await must(client.config.put("w", 1, { context }));
-  await must(client.config.get("w", { context }));
-  expect(warnings).toEqual([
-    expect.stringContaining("Use { guard: hold }."),
-    expect.stringContaining('Pass "guard" in the last argument of config.put'),
-  ]);
-});
-
-test.each([
-  ["tokn", "token"],
-  ["toekn", "token"],
-  ["tokken", "token"],
-  ["cret", "cert"],
-  ["kye", "key"],
-  ["hoks", "hooks"],
-  ["endpionts", "endpoints"],
-])("createClient takes %s for a misspelling of %s", (option, meant) => {
-  expect(connect({ [option]: "x" }).warnings).toEqual([
-    `createClient does not support the option "${option}". Use "${meant}".`,
-  ]);
-});
-
-test("a warning is given once, and no message quotes a string", async () => {
-  const { client, warnings } = connect();
-  for (const secret of ["hunter2", "hunter3"]) await must(client.config.put("once", 1, secret));
-  expect(warnings).toEqual([expect.not.stringContaining("hunter")]);
-});
-
-test("loose arguments that work get no warning", async () => {
-  const { client, warnings } = connect({ requestTimeoutMs: "9000", region: "eu" });
+test("loose arguments work", async () => {
+  const { client, warnings } = connect({ requestTimeoutMs: "9000", region: undefined });
   await must(client.config.put(42, 1, { comment: null, signal: null, timeoutMs: "9000" }));
   await must(client.config.get(42, null));
   await must(client.config.list({ limit: "10" }));
@@ -178,19 +115,31 @@ test("loose arguments that work get no warning", async () => {
   expect(warnings).toEqual([]);
 });
 
-test("createClient warns of a misspelled or mistyped option", () => {
-  expect(connect({ timeout: 5, apiKey: "x", retry: 3, ca: "ca.pem" }).warnings).toEqual([
-    'createClient does not support the option "timeout". Use "requestTimeoutMs", in milliseconds.',
-    'createClient does not support the option "apiKey". Use "token".',
-    expect.stringContaining("options.retry is a number: it must be an object such as { attempts"),
-    expect.stringContaining("options.ca is a string: it must be the text of a PEM file"),
-  ]);
+test.each([
+  [{ tokn: "x" }, 'createClient does not support the option "tokn". It supports endpoints,'],
+  [{ retry: 3 }, "options.retry is 3: it must be an object such as { attempts"],
+  [{ ca: "ca.pem" }, "options.ca is a string: it must be the text of a PEM file"],
+  [{ hooks: { setback() {} } }, 'the option "setback" in options.hooks. It supports call, retry.'],
+])("createClient throws for %o", (options, message) => {
+  expect(() => connect(options)).toThrow(message);
 });
 
-test("createClient warns of a hook that it will never call", () => {
-  expect(connect({ hooks: { setback() {} } }).warnings).toEqual([
-    'createClient does not support the option "setback" in options.hooks. Use "retry".',
-  ]);
+test("hooks may be the instance of a class with fields of its own", async () => {
+  class Counter {
+    calls = 0;
+    call = () => void this.calls++;
+  }
+  const hooks = new Counter();
+  await must(connect({ hooks }).client.config.put("hooked", 1));
+  expect(hooks.calls).toBe(1);
+});
+
+test("shutdown can be the listener of a process signal", async () => {
+  const { client } = connect();
+  await expect(client.shutdown("soon")).rejects.toThrow("options is a string");
+  await expect(client.shutdown({ timeout: 5 })).rejects.toThrow('option "timeout"');
+  await client.shutdown("SIGTERM", 15);
+  expect(await client.config.get("k")).toMatchObject({ error: { code: "aborted" } });
 });
 
 test("a transaction's write with delete: false stores its value", async () => {

@@ -69,7 +69,8 @@ export async function expectExactName(
     await must(config.rollouts.abort(name)),
     await must(config.rollouts.start(name, 4, { steps: [{ percent: 1 }] })),
     await must(config.rollouts.promote(name)),
-    await must(config.add(name, 1)),
+    // A barrier takes only a key that has counted nothing else.
+    await must(config.add(name, -4)),
     await must(client.barriers.arrive(name, { parties: 1 })),
   ];
   expect(results.map(({ key }) => key)).toEqual(Array(14).fill(name));

@@ -12,21 +12,58 @@ function arrive(gate, options = {}) {
   return { ...world, result };
 }
 
-test("a party arrives once, and polls with its ticket until its wait is over", async () => {
-  const { result, requests } = arrive([delayed(10_000, arrived), delayed(4_000, arrived)], {
-    waitMs: 14_000,
+const left = json(200, { passed: false, ticket: "t2" });
+
+test("a party arrives once, polls with its latest ticket, and leaves when its wait is over", async () => {
+  const again = json(202, { passed: false, ticket: "t2" });
+  const script = [arrived, delayed(10_000, again), delayed(4_000, again), left];
+  const { result, requests } = arrive(script, { waitMs: 14_000 });
+  expect((await result).error).toEqual({
+    code: "wait_timeout",
+    detail: 'Fewer than 2 parties arrived at the barrier "gate" within 14000 ms.',
   });
-  expect(await unwrap(result)).toEqual({ passed: false, ticket: "t1" });
   expect(
     requests.map(({ query, body, headers }) => [query.holdMs, body, "idempotency-key" in headers]),
   ).toEqual([
-    ["10000", { parties: 2 }, true],
-    ["4000", { parties: 2, ticket: "t1" }, false],
+    ["0", { parties: 2 }, true],
+    ["10000", { parties: 2, ticket: "t1" }, false],
+    ["4000", { parties: 2, ticket: "t2" }, false],
+    ["0", { parties: 2, ticket: "t2", leave: true }, false],
   ]);
+});
+
+test.each([
+  ["leaves", [arrived, delayed(1_000, arrived), left], { code: "wait_timeout" }, 1_000],
+  ["cannot leave", [arrived, delayed(1_000, arrived), silence], { resumeTicket: "t1" }, 1_400],
+  ["gets no response", [arrived, silence], { resumeTicket: "t1" }, 1_200],
+])("timeoutMs limits the wait of a party that %s", async (_, script, error, endMs) => {
+  const { result, nowMs } = arrive(script, { timeoutMs: 1_000 });
+  expect([(await result).error, nowMs()]).toMatchObject([error, endMs]);
+});
+
+test("a party passes if the last one arrives before it has left", async () => {
+  expect((await unwrap(arrive([arrived, passed], { waitMs: 0 }).result)).passed).toBe(true);
+});
+
+test("a party that an older node does not let leave gets its ticket", async () => {
+  const { error } = await arrive([arrived, problem(400, "invalid_request")], { waitMs: 0 }).result;
+  expect([error.code, error.resumeTicket]).toEqual(["wait_timeout", "t1"]);
+});
+
+test.each([
+  ["leaves", left, undefined, 100],
+  ["gets its ticket from a silent node", silence, "t1", 350],
+])("a party that is aborted %s", async (_, last, ticket, endMs) => {
+  const { client, finish, abortIn, nowMs } = withScript({ gate: [arrived, silence, last] });
+  const { error } = await finish(
+    client.barriers.arrive("gate", { parties: 2, signal: abortIn(100) }),
+  );
+  expect([error.code, error.resumeTicket, nowMs()]).toEqual(["aborted", ticket, endMs]);
 });
 
 test("a party backs off after each poll that lasted less than half of its time", async () => {
   const { result, timesOf } = arrive([
+    arrived,
     arrived,
     arrived,
     delayed(5_000, arrived),
@@ -34,7 +71,7 @@ test("a party backs off after each poll that lasted less than half of its time",
     passed,
   ]);
   expect((await unwrap(result)).passed).toBe(true);
-  expect(timesOf("gate")).toEqual([0, 50, 150, 5_150, 10_349]);
+  expect(timesOf("gate")).toEqual([0, 0, 50, 150, 5_150, 10_349]);
 });
 
 test.each([

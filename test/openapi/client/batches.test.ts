@@ -354,7 +354,13 @@ test("a call that times out or is aborted before it is sent has a definite outco
   ];
   await new Promise((resolve) => setImmediate(resolve));
   caller.abort();
-  expect(await given).toMatchObject({ ok: false, error: { code: "aborted", detail: "aborted" } });
+  expect(await given).toMatchObject({
+    ok: false,
+    error: {
+      code: "aborted",
+      detail: "the client was shut down or closed, or the call's signal aborted",
+    },
+  });
   clock.advance(2_000);
   expect(await late).toMatchObject({ ok: false, error: { code: "unreachable" } });
   expect(received).toHaveLength(2);

@@ -60,7 +60,10 @@ describe("a candidate", () => {
     const led = client.elections.lead("x", terms, ({ signal }) => untilAborted(signal));
     await pass(200);
     await finish(client.shutdown());
-    expect([(await led).error.detail, warnings]).toEqual(["aborted", []]);
+    expect([(await led).error.detail, warnings]).toEqual([
+      "the client was shut down or closed, or the call's signal aborted",
+      [],
+    ]);
   });
 });
 
@@ -149,13 +152,5 @@ describe("on a real node", () => {
       code: "aborted",
       detail: expect.stringMatching(/last error: The precondition failed/),
     });
-  });
-
-  test("a barrier's wait that fails after the arrival can be resumed", async () => {
-    const { client } = connect();
-    const { ticket } = await must(client.barriers.arrive("gate", { parties: 2, waitMs: 0 }));
-    const signal = AbortSignal.abort();
-    const { error } = await client.barriers.arrive("gate", { parties: 2, ticket, signal });
-    expect(error).toMatchObject({ code: "aborted", resumeTicket: ticket });
   });
 });

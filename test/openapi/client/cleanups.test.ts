@@ -192,3 +192,31 @@ test("a cleanup that keeps failing lets another finish, and does not warn again 
   await clock.run(150);
   expect([attempts, warnings.length]).toEqual([["fail", "finish", "fail"], 1]);
 });
+
+test("while cleanups fail, 1,000 speculative ones are kept, and a release still is", async () => {
+  const [clock, warnings, done] = [new ManualClock(), [], []];
+  const environment = { clock, warn: (text) => warnings.push(text) };
+  const cleanups = new Cleanups({
+    settings: { environment, requestTimeoutMs: 1_000, retry: { delayMsMax: 100 } },
+    stopped: new AbortController().signal,
+    track() {},
+  });
+  let isDown = true;
+  const start = (what: string, count: number) => {
+    const attempt = async () => (isDown ? { code: "no_leader", detail: "" } : void done.push(what));
+    for (let n = 0; n < count; n++)
+      cleanups.start({ what, attempt, isSpeculative: what !== "release" });
+  };
+  const countOf = (what: string) => done.filter((one) => one === what).length;
+
+  start("early", 1);
+  await clock.run(50);
+  start("during", 1_500);
+  start("release", 1);
+  isDown = false;
+  await clock.run(1_000);
+  start("after", 1_500);
+  await clock.run(1_000);
+  expect(["early", "during", "release", "after"].map(countOf)).toEqual([1, 999, 1, 1_500]);
+  expect(warnings[1]).toMatch(/has given up: 1000 other cleanups/);
+});

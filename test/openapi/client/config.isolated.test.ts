@@ -328,11 +328,11 @@ describe("update", () => {
     expect(puts[1]?.headers["idempotency-key"]).not.toBe(puts[0]?.headers["idempotency-key"]);
   });
 
-  test("keeps the lease and content type if their options are undefined", async () => {
+  test("keeps the lease and content type unless an option replaces them", async () => {
     const { fake, client } = await connect((received) =>
       received.method === "GET" ? json(200, entry) : written,
     );
-    const options = { leaseId: undefined, contentType: undefined };
+    const options = { contentType: undefined };
     expect((await client.config.update("k", (current) => current?.value, options)).ok).toBe(true);
     expect(fake.received[1]?.query.get("lease")).toBe("l9");
     expect(fake.received[1]?.headers["content-type"]).toBe("application/vnd.app+json");
@@ -447,6 +447,6 @@ describe("the caller's schema", () => {
 test("a patch with a number that JSON would write as null is not sent", async () => {
   const { client } = await connect(() => written);
   await expect(client.config.patch("k", { pool: { size: Number.NaN } })).rejects.toThrow(
-    "NaN or Infinity",
+    '"pool.size" in the value is NaN',
   );
 });

@@ -54,3 +54,11 @@ declare const lost: sdk.LockLost;
 declare const failure: Extract<sdk.UsingError<number>, { code: "lock_lost" }>;
 failure satisfies sdk.LockLost & { readonly result?: number };
 expectTypeOf<(typeof failure)["result"]>().toEqualTypeOf<number | undefined>();
+
+// A failed result is never the value of a success, and the error has it.
+const added = await client.locks.using("stock", {}, (guard) =>
+  client.config.add("n", 1, { guard }),
+);
+if (added.ok) expectTypeOf(added.value.value.value).toBeNumber();
+else if (added.error.code === "work_failed" && added.error.result?.ok === false)
+  expectTypeOf(added.error.result.error.code).toBeString();

@@ -114,7 +114,10 @@ describe("closing", () => {
     expect(await waiting).toMatchObject({ error: { code: "aborted" } });
     expect(await waiter.locks.acquire("late", { ttlMs: day })).toEqual({
       ok: false,
-      error: { code: "aborted", detail: "aborted" },
+      error: {
+        code: "aborted",
+        detail: "the client was shut down or closed, or the call's signal aborted",
+      },
     });
   });
 });
@@ -128,7 +131,7 @@ describe("live config with resolve", () => {
     await must(config.put("shared/db", { host: ref("hosts/db") }));
     await must(config.put("shop/size", 20));
     await must(config.put("shop/db", [ref("shared/db"), ref("shop/size"), { $ref: "#/other" }]));
-    const [live, plain] = [config.live("shop/", { resolve: true }), config.live("shop/")];
+    const [live, plain] = [config.live("shop/"), config.live("shop/", { resolve: false })];
     const db = [{ host: "db1" }, 20, { $ref: "#/other" }];
     expect(await must(live.ready())).toEqual({ db, size: 20 });
     expect((await must(config.resolve("shop/db"))).value).toEqual(db);

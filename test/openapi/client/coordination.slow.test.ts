@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { must, waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
@@ -25,7 +26,10 @@ test.each(["free", "contended"])(
     expect((await must(observer.locks.list({ prefix: `closed/${state}/` }))).items).toEqual([]);
     expect(await client.locks.acquireAll(names, { ttlMs })).toEqual({
       ok: false,
-      error: { code: "aborted", detail: "aborted" },
+      error: {
+        code: "aborted",
+        detail: "the client was shut down or closed, or the call's signal aborted",
+      },
     });
   },
 );
@@ -65,17 +69,36 @@ test("observers see a leader's proclaimed value, and a resigned leader cannot pr
   expect(await elections.proclaim(hold, "back")).toMatchObject({ error: { code: "not_holder" } });
 });
 
-test("a party that resumes waiting at a barrier is counted once", async () => {
+test.each([
+  ["wait_timeout", () => ({ waitMs: 0 })],
+  ["wait_timeout", () => ({ waitMs: 50 })],
+  ["aborted", () => ({ signal: AbortSignal.timeout(1_000) })],
+])("a party that has failed with %s does not pass alone (case %#)", async (code, limit) => {
   const { barriers } = connect();
-  const early = await must(barriers.arrive("gate", { parties: 2, waitMs: 0 }));
-  const again = { parties: 2, ticket: early.ticket };
-  expect(await must(barriers.arrive("gate", { ...again, waitMs: 50 }))).toMatchObject({
-    passed: false,
-    position: 1,
-  });
-  const both = await Promise.all([
-    must(barriers.arrive("gate", again)),
-    must(barriers.arrive("gate", { parties: 2 })),
+  const key = `gate/${randomUUID()}`;
+  const first = await barriers.arrive(key, { parties: 2, ...limit() });
+  const ticket = first.error?.resumeTicket;
+  const second = await barriers.arrive(key, { parties: 2, waitMs: 0, ticket });
+  expect([first.error?.code, second.error?.code]).toEqual([code, "wait_timeout"]);
+});
+
+test("the parties that stay outlast one that leaves, and each gets a position of its own", async () => {
+  const { barriers, config } = connect();
+  const arrive = (more = {}) => barriers.arrive("stay", { parties: 3, ...more });
+  const untilCount = (count: number) =>
+    expect.poll(async () => (await config.get("stay")).value?.value).toBe(count);
+  const stop = new AbortController();
+  const leaving = arrive({ signal: stop.signal });
+  await untilCount(1);
+  const staying = arrive();
+  await untilCount(2);
+  stop.abort();
+  expect((await leaving).error.code).toBe("aborted");
+  await untilCount(1);
+  const passed = await Promise.all([staying, arrive(), arrive()].map((one) => must(one)));
+  expect(passed.map(({ round, position }) => `${round}.${position}`).sort()).toEqual([
+    "1.1",
+    "1.2",
+    "1.3",
   ]);
-  expect(both).toMatchObject([1, 2].map((position) => ({ passed: true, round: 1, position })));
 });

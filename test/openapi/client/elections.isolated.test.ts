@@ -7,7 +7,16 @@ import {
 } from "../../../openapi/client/index.ts";
 import { problem } from "./fake-node.ts";
 import { observeLocks } from "./fake-watch-node.ts";
-import { delayed, grant, silence, success, terms, token, withScript } from "./lock-script.ts";
+import {
+  delayed,
+  grant,
+  queued,
+  silence,
+  success,
+  terms,
+  token,
+  withScript,
+} from "./lock-script.ts";
 import { waitersOf, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();
@@ -129,10 +138,80 @@ test.each([
   "origin_not_allowed",
   "permission_denied",
   "unauthenticated",
-])("a candidate does not retry %s", async (code) => {
+])("a candidate that was never accepted does not retry %s", async (code) => {
   const { client, finish } = withScript({ acquire: [problem(400, code), grant()] });
   const { error } = await finish(client.elections.lead("x", terms, () => "led"));
   expect([error.code, "result" in error]).toEqual([code, false]);
+});
+
+const denied = problem(403, "permission_denied");
+
+test.each([
+  ["a standby", "lead", [queued(), denied, denied, denied, denied, grant()]],
+  ["a member", "join", [queued(), denied, denied, denied, denied, grant()]],
+  ["a deposed leader", "lead", [grant(), denied, denied, denied, grant()]],
+])("%s reports a missing permission once, and outlasts it", async (who, method, acquire) => {
+  const { client, finish, warnings } = withScript({
+    acquire,
+    verify: [...(who === "a deposed leader" ? [problem(409, "not_holder")] : []), success()],
+  });
+  const work = (hold) => hold.verify().then(() => "led");
+  const options = method === "join" ? { member: "m" } : {};
+  const led = await finish({ ...client.elections, ...client.groups }[method]("x", options, work));
+  expect(led).toEqual({ ok: true, value: "led" });
+  expect(warnings.filter((text) => text.includes("tries again (permission_denied)"))).toHaveLength(
+    1,
+  );
+});
+
+test("a standby fails once its fixed token is rejected", async () => {
+  const acquire = [queued(), problem(401, "unauthenticated"), queued(), grant()];
+  const { client, finish } = withScript({ acquire }, { token: "khk_a" });
+  const { error } = await finish(client.elections.lead("x", terms, () => "led"));
+  expect(error.code).toBe("unauthenticated");
+});
+
+describe.each([
+  ["using", ({ locks }, work) => locks.using("x", terms, work)],
+  ["using with several locks", ({ locks }, work) => locks.using(["x", "y"], terms, work)],
+  ["lead", ({ elections }, work) => elections.lead("x", terms, work)],
+  ["join", ({ groups }, work) => groups.join("g", { ...terms, member: "m" }, work)],
+])("the function of %s", (_, call) => {
+  const busy = { code: "wait_timeout", detail: "another lock is busy" };
+  const unmet = { succeeded: false, unmet: 0, revision: 3 };
+  const response = new Response(null, { status: 500 });
+
+  test.each([
+    ["a failed Result", { ok: false, error: busy }, busy],
+    ["one among several", [{ ok: true }, { ok: false, error: busy }], busy],
+    ["a nested failure", { ok: false, error: { code: "work_failed", cause: busy } }, busy],
+    ["a transaction that wrote nothing", { ok: true, value: unmet }, unmet],
+    ["that transaction, unwrapped", unmet, unmet],
+    ["a failed response", response, response],
+  ])("fails the call by returning %s, and the lock is released", async (_, result, cause) => {
+    const { client, finish, actions } = withScript();
+    const { error } = await finish(call(client, () => result));
+    expect(error).toMatchObject({ code: "work_failed", cause, result });
+    expect(actions()).toBe("acquire release");
+  });
+
+  test.each([
+    [false],
+    [null],
+    [{ ok: true, value: { succeeded: true, unmet: null } }],
+    [{ succeeded: false, reason: "the program's own report" }],
+    [[{ host: "a", ok: false }]],
+  ])("succeeds by returning %j", async (value) => {
+    const { client, finish } = withScript();
+    expect(await finish(call(client, () => value))).toEqual({ ok: true, value });
+  });
+});
+
+test("a leader that returns a rejected write campaigns again if it has lost the lock", async () => {
+  const { client, finish } = withScript({ release: [problem(409, "not_holder"), success()] });
+  const results = [{ ok: false, error: { code: "not_holder" } }, "again"];
+  const led = await finish(client.elections.lead("x", terms, () => results.shift()));
+  expect(led).toEqual({ ok: true, value: "again" });
 });
 
 const full = problem(429, "limit_reached");
@@ -142,7 +221,7 @@ test.each([
   ["a lost lock", grant(), ["cannot acquire", "has lost", "cannot acquire"]],
 ])("a candidate's backoff and warnings start again after %s", async (_, step, expected) => {
   const { client, finish, timesOf, warnings } = withScript({
-    acquire: [full, full, step, full, problem(403, "permission_denied")],
+    acquire: [full, full, step, full, problem(401, "unauthenticated")],
     verify: [problem(409, "not_holder")],
   });
   const work = (hold) => hold.verify().then(() => "paid");
@@ -154,7 +233,7 @@ test.each([
 
 test.each([
   ["limit_reached", "aborted; last error: limit_reached"],
-  ["wait_timeout", "aborted"],
+  ["wait_timeout", "the client was shut down or closed, or the call's signal aborted"],
 ])("a candidate that is stopped in its pause after %s says %j", async (code, detail) => {
   const { client, finish, abortIn, nowMs } = withScript({ acquire: [problem(409, code)] });
   const led = client.elections.lead("x", { ...terms, signal: abortIn(20) }, () => "led");

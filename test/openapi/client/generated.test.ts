@@ -28,6 +28,7 @@ test("the client knows every problem code and every watch code of keyhold.yaml",
 test("the client's table has only codes that a node or the client can produce", () => {
   const own = ["unreachable", "aborted", "bad_response", "lock_lost", "invalid_value"];
   own.push("job_failed", "job_timed_out", "job_interrupted", "job_missed", "job_unrecorded");
+  own.push("work_failed");
   own.push("job_cancelled");
   const known = new Set<string>([...Object.keys(problems), ...watchErrorCodes, ...own]);
   expect(Object.keys(errorTable).filter((code) => !known.has(code))).toEqual([]);

@@ -176,14 +176,18 @@ describe("a release", () => {
   });
 });
 
-test.each(["verify", "release"])("hold.%s warns of a condition that it ignores", async (method) => {
-  const { acquire, finish, warnings } = withScript();
-  const hold = await acquire();
-  for (const options of [{ timeoutMs: 100 }, { ttlMs: 1 }]) await finish(hold[method](options));
-  expect(warnings).toEqual([
-    expect.stringContaining(`hold.${method} does not support the option "ttlMs"`),
-  ]);
-});
+test.each(["verify", "release"])(
+  "hold.%s rejects an unknown option, and keeps the hold",
+  async (method) => {
+    const { acquire, finish } = withScript();
+    const hold = await acquire();
+    await expect(hold[method]({ ttlMs: 1 })).rejects.toThrow(
+      `hold.${method} does not support the option "ttlMs"`,
+    );
+    expect(hold.state).toBe("held");
+    expect(await finish(hold[method]({ timeoutMs: 100 }))).toMatchObject({ ok: true });
+  },
+);
 
 test("a verify that fails for another cause leaves the hold alone", async () => {
   const { acquire, finish } = withScript({ verify: [silence] });

@@ -1,5 +1,6 @@
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../../openapi/client/index.ts";
+import { KeyholdProvider } from "../../../openapi/openfeature/provider.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
 
 let api: GuardedApi;
@@ -54,6 +55,51 @@ test("without a token, a live config times out with the cluster's reason", async
   const ready = await live.ready({ timeoutMs: 1 });
   expect(ready).toMatchObject({
     error: { code: "unreachable", detail: expect.stringMatching(/^unauthenticated: .*token/) },
+  });
+});
+
+describe("a token that may read only a part of the prefix", () => {
+  const reading = (prefix: string) => [{ kind: "config", verbs: ["read"], prefix }] as const;
+  const denied = { error: { code: "permission_denied" } };
+
+  test("fails a live config and a provider at once, but may follow that part", async () => {
+    await clientOf(api.admin).config.put("part/ui/theme", "dark");
+    const client = clientOf(await api.principal(reading("part/ui/"), "partial"));
+    const live = client.config.live("part/", { defaults: { limit: 1 } });
+    expect(await live.ready({ timeoutMs: 600_000 })).toMatchObject(denied);
+    expect(live.value).toEqual({ limit: 1 });
+    expect(await client.config.live("part/ui/").ready()).toEqual({
+      ok: true,
+      value: { theme: "dark" },
+    });
+
+    const provider = new KeyholdProvider(client, { prefix: "part/" });
+    await expect(provider.initialize()).rejects.toThrow("Cannot load the flags");
+    expect(await provider.resolveStringEvaluation("ui/theme", "", {})).toMatchObject({
+      reason: "ERROR",
+    });
+  });
+
+  test("after a change of its role fails ready(), and loses no value, until the role is back", async () => {
+    const admin = clientOf(api.admin);
+    await admin.config.put("shrink/limit", 5);
+    const client = clientOf(await api.principal(reading("shrink/"), "shrinking"));
+    const live = client.config.live("shrink/", { defaults: { limit: 1 } });
+    const provider = new KeyholdProvider(client, { prefix: "shrink/" });
+    await Promise.all([live.ready(), provider.initialize()]);
+
+    await admin.identity.putRole("shrinking", reading("shrink/ui/"));
+    await expect.poll(() => live.ready(), { timeout: 10_000 }).toMatchObject(denied);
+    await expect
+      .poll(() => provider.resolveNumberEvaluation("limit", 1, {}), { timeout: 10_000 })
+      .toMatchObject({ value: 5, reason: "STALE" });
+    await admin.config.put("shrink/limit", 6);
+    expect(live.value).toEqual({ limit: 5 });
+
+    await admin.identity.putRole("shrinking", reading("shrink/"));
+    await expect
+      .poll(() => live.ready(), { timeout: 10_000 })
+      .toEqual({ ok: true, value: { limit: 6 } });
   });
 });
 

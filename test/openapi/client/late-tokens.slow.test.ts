@@ -73,10 +73,15 @@ test("a candidate whose new token is late keeps its position", async () => {
   expect(await led).toEqual({ ok: true, value: leaseId });
 });
 
-test("a candidate fails after two minutes without a new token", async () => {
-  const { candidate, led } = await waitWithRejectedToken("never");
+test("a candidate reports two minutes without a new token, and leads once it arrives", async () => {
+  const { candidate, first, led } = await waitWithRejectedToken("later");
   candidate.skippedMs = 120_000;
-  expect(await led).toMatchObject({ error: { code: "unauthenticated" } });
+  await expect
+    .poll(() => candidate.warnings, soon)
+    .toContainEqual(expect.stringContaining("tries again (unauthenticated)"));
+  candidate.token = api.admin;
+  await first.release();
+  expect((await led).ok).toBe(true);
 });
 
 test("a token that was never accepted fails at once", async () => {

@@ -28,10 +28,28 @@ function exported(stored: object, rule: MergeRule | undefined, format, layout = 
   return text.value;
 }
 
-function warningOf(stored: object) {
-  const layers = new Layers(prefixes);
-  return layers.dropWarning(layers.merge(Object.entries(stored)));
-}
+const conflictsIn = (stored: object) =>
+  new Layers(prefixes).merge(Object.entries(stored)).conflicts;
+
+test.each([
+  [{ "a/db": { h: 1, p: 1 }, "b/db": { h: 2 } }, "b/db", ["db/p"]],
+  [{ "a/db/p": 1, "a/db/q": 1, "b/db": {} }, "b/db", ["db/p", "db/q"]],
+  [{ "a/db": { pool: { min: 1, max: 1 } }, "c/db/pool": { max: 2 } }, "c/db/pool", ["db/pool/min"]],
+])("without a rule, %j is a conflict", (stored, key, fields) => {
+  expect(conflictsIn(stored)).toEqual([{ key, fields }]);
+});
+
+test.each([
+  { "a/db": { h: 1 }, "b/db": { h: 2, p: 2 } },
+  { "a/db": { h: 1 }, "b/db": null },
+  { "a/db": [1, 2], "b/db": [3] },
+  { "a/db": { h: 1, p: 1 }, "b/db/p": 2, "b/db/x": 2 },
+  { "a/db": { h: 1, p: 1 }, "b/db": { h: 2 }, "b/db/p": 2 },
+  { "a/db": { h: 1, p: 1 }, "b/db": { h: 2 }, "c/db": "off" },
+  { "a/db": { h: 1 }, "a/db/p": 1 },
+])("%j needs no rule", (stored) => {
+  expect(conflictsIn(stored)).toEqual([]);
+});
 
 test.each([
   [{ h: 1, p: 1 }, { h: 2 }, { h: 2, p: 1 }],
@@ -160,7 +178,7 @@ describe("random documents in three layers", () => {
       }),
   );
 
-  test.each(["deep", undefined] as const)(
+  test.each(["deep", "replace"] as const)(
     "give every reader and format the same values (%s)",
     (rule) =>
       check((layers) => {
@@ -193,7 +211,7 @@ describe("random documents in three layers", () => {
       }),
   );
 
-  test.each(["deep", undefined] as const)(
+  test.each(["deep", "replace"] as const)(
     "are nested alike by a schema and an export (%s)",
     (rule) => {
       const schemaOf = (value) =>
@@ -221,16 +239,19 @@ describe("random documents in three layers", () => {
     },
   );
 
-  test("lose no field by default that the warning does not name, and it quotes no value", () =>
+  test("have a conflict for exactly the fields that merging keeps and replacing drops", () =>
     check((layers) => {
       const stored = storedOf(layers);
-      const [warning = "", kept] = [warningOf(stored), nestedOf(stored, undefined)];
-      expect(warning).not.toContain("secret");
-      const named = [...(warning.split("which drops")[1] ?? "").matchAll(/"(.*?)"/g)];
-      for (const [, name] of named) expect(at(kept, name), name).toBeUndefined();
-      fc.pre(!warning.endsWith("more"));
-      for (const [name] of leavesOf(nestedOf(stored, "deep")))
-        if (at(kept, name) === undefined) expect(named.map(([, one]) => one)).toContain(name);
+      const [deep, kept] = [nestedOf(stored, "deep"), nestedOf(stored, "replace")];
+      const named = conflictsIn(stored).flatMap(({ fields }) => fields);
+      for (const name of named)
+        expect([at(deep, name) === undefined, at(kept, name)], name).toEqual([false, undefined]);
+      for (const [name] of leavesOf(deep))
+        if (at(kept, name) === undefined)
+          expect(
+            named.some((one) => `${name}/`.startsWith(`${one}/`)),
+            name,
+          ).toBe(true);
     }));
 
   test.each(["deep", undefined] as const)(
@@ -295,15 +316,21 @@ describe("a live config", () => {
     expect(ready.error.detail).toMatch(/^db.port: [^;]*\(in blame\/a\/db\)$/);
   });
 
-  test("warns once of each field that the default rule drops, also after a change", async () => {
-    const { live, warnings, put } = await open("warn/", files);
-    await put("b/db", { host: "c" });
-    await put("a/db", { host: "a", port: 1, tls: true });
-    expect(live.value).toEqual({ db: { host: "c" } });
-    expect(warnings).toEqual([
-      expect.stringMatching(/^"warn\/b\/db" replaces .* drops "db\/port"; pass merge: "deep"/),
-      expect.stringContaining('drops "db/tls";'),
+  test("without a rule, does not start if a layer drops a field", async () => {
+    await expect(open("drop/", files)).rejects.toThrow(/drop\/b\/db.* lacks .*db\/port/);
+  });
+
+  test("without a rule, keeps its values while the base has a field that the override lacks", async () => {
+    const { live, warnings, put } = await open("grow/", { ...files, "a/db": { host: "a" } });
+    await put("a/db", { host: "a", secretName: 1 });
+    expect([live.value, live.status.rejected]).toMatchObject([
+      { db: { host: "b" } },
+      [{ name: "db" }],
     ]);
+    expect(warnings).toEqual([expect.stringMatching(/"grow\/a\/db".*"deep".*"replace"/)]);
+    expect(warnings[0]).not.toContain("secretName");
+    await put("b/db", { host: "b", secretName: 2 });
+    expect([live.value, live.status.rejected]).toEqual([{ db: { host: "b", secretName: 2 } }, []]);
   });
 
   test("does not warn if it was told to replace, and rejects an unknown rule", async () => {

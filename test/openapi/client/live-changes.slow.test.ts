@@ -36,7 +36,7 @@ const keysOf = (count: number): Writes =>
 /** 60 revisions that change, create and delete keys. */
 const burstIn = (prefix: string): Writes[] =>
   Array.from({ length: 20 }, (_, index): Writes[] => [
-    [[`${prefix}all/k${index}`, { changed: index }]],
+    [[`${prefix}all/k${index}`, { index: -1 }]],
     [[`${prefix}all/new${index}`, { index }]],
     [[`a/all/k${index + 20}`, undefined]],
   ]).flat();
@@ -67,7 +67,7 @@ describe("the work of a burst", () => {
       ["one prefix", ["a/"], {}],
       ["layers", ["a/", "b/"], {}],
       ["deep layers", ["a/", "b/"], { merge: "deep", defaults: { "all/k1": { port: 1 } } }],
-      ["references", ["a/"], { resolve: true }],
+      ["raw references", ["a/"], { resolve: false }],
     ]),
   )("does not grow with the keys, with %s and a listener", async (_, prefixes, options) => {
     const workWith = async (keys: number) => {
@@ -90,9 +90,9 @@ describe("the work of a burst", () => {
       await provider.initialize();
       return entriesVisitedBy(async () => {
         for (let changed = 0; changed < 20; changed++) {
-          await node.commit(opened.mock.results[0].value, [[["b/all/k1", { changed }]]]);
+          await node.commit(opened.mock.results[0].value, [[["b/all/k1", { index: changed }]]]);
           const { value } = await provider.resolveObjectEvaluation("all/k1", {}, {});
-          expect(value).toEqual({ changed });
+          expect(value).toEqual({ index: changed });
         }
       });
     };
@@ -161,6 +161,105 @@ test("a change prints, copies and compares like a plain object", async () => {
   expect(changes[0]).toStrictEqual(plain);
 });
 
+describe("an async listener", () => {
+  /** Each call lasts until `finish`. */
+  async function listen() {
+    const { node, live } = await follow([
+      ["a/x", 1],
+      ["a/y", 1],
+    ]);
+    const calls: unknown[] = [];
+    let endCall = () => {};
+    const stop = live.onChange(({ value, differences, revision }) => {
+      calls.push({ value, differences, revision });
+      return new Promise<void>((resolve) => {
+        endCall = resolve;
+      });
+    });
+    const finish = () => {
+      endCall();
+      return nextIteration();
+    };
+    await node.commit(live, [[["a/x", 2]]]);
+    return { node, live, calls, stop, finish };
+  }
+
+  test("is awaited, and then gets the latest value and the sum of the differences", async () => {
+    const { node, live, calls, finish } = await listen();
+    const others: unknown[] = [];
+    live.onChange(({ revision }) => others.push(revision));
+    await node.commit(live, [[["a/x", 3]], [["a/y", 2]], [["a/x", 4]], [["a/y", 1]]]);
+    expect([calls.length, others]).toEqual([1, [4, 5, 6, 7]]);
+    await finish();
+    await finish();
+    expect(calls.slice(1)).toEqual([
+      { value: { x: 4, y: 1 }, differences: [{ name: "x", before: 2, after: 4 }], revision: 7 },
+    ]);
+  });
+
+  test("is not called for a change that was undone meanwhile, but for the next one", async () => {
+    const { node, live, calls, finish } = await listen();
+    await node.commit(live, [[["a/x", 3]], [["a/x", 2]]]);
+    await finish();
+    await node.commit(live, [[["a/x", 5]]]);
+    expect(calls).toMatchObject([{ value: { x: 2 } }, { value: { x: 5 } }]);
+  });
+
+  test.each(["unsubscribed", "closed"])("gets no waiting change once it is %s", async (how) => {
+    const { node, live, calls, stop, finish } = await listen();
+    await node.commit(live, [[["a/x", 3]]]);
+    if (how === "closed") live.close();
+    else stop();
+    await finish();
+    expect(calls).toHaveLength(1);
+  });
+});
+
+describe("with a schema, a listener", () => {
+  async function namesAfter(schema, revisions: Writes[]) {
+    const stored: Writes = [
+      ["a/url", "http://a/"],
+      ["a/db", { port: 1 }],
+    ];
+    const { node, live } = await follow(stored, ["a/"], { schema });
+    const names: string[] = [];
+    live.onChange(({ differences }) => names.push(differences.map(({ name }) => name).join()));
+    await node.commit(live, revisions);
+    return names;
+  }
+  const schema = z.object({
+    url: z.string().transform((text) => new URL(text)),
+    db: z.object({ port: z.coerce.number() }),
+  });
+
+  test("is not called for what the schema strips or converts to the same", async () => {
+    const same: Writes[] = [[["a/other", 1]], [["a/db", { port: "1", x: 1 }]], [["a/db/y", 1]]];
+    const changed: Writes = [
+      ["a/url", "http://b/"],
+      ["a/other", 2],
+    ];
+    expect(await namesAfter(schema, [...same, changed])).toEqual(["url"]);
+  });
+
+  test("is called for a name that a transform moves, or hides in an instance", async () => {
+    class Pool {
+      readonly #port: number;
+      constructor(port: number) {
+        this.#port = port;
+      }
+      get port() {
+        return this.#port;
+      }
+    }
+    const moved = schema.transform(({ url, db }) => ({ url, pool: new Pool(db.port) }));
+    const both: Writes = [
+      ["a/url", "http://b/"],
+      ["a/db", { port: 3 }],
+    ];
+    expect(await namesAfter(moved, [[["a/db", { port: 2 }]], both])).toEqual(["db", "db,url"]);
+  });
+});
+
 describe("the order of the names", () => {
   test("is that of a node's list, whenever the keys were created", async () => {
     const names = ["B", "a", "a/b", "\uff5e", "\uffff", "\uffff\uff5e", "😀"];
@@ -203,9 +302,9 @@ describe("after any changes", () => {
     [...node.stored.keys()].sort().map((key) => [key, node.stored.get(key).value]);
   const defaults = { y: { q: 9 }, w: 0 };
   const rules = [
-    [["a/"], undefined],
+    [["a/"], "replace"],
     [["a/"], "deep"],
-    [["a/", "a/b/", "c/"], undefined],
+    [["a/", "a/b/", "c/"], "replace"],
     [["a/", "a/b/", "c/"], "deep"],
   ] as const;
   const runs = { numRuns: sized(3, 25), endOnFailure: true };
@@ -265,7 +364,7 @@ describe("after any changes", () => {
     .looseObject({ x: z.looseObject({ q: z.number().max(10).optional() }).optional() })
     .refine((all) => all["7"] === undefined || all["z/p"] !== undefined);
 
-  test.each(sizedRows(1, rules))(
+  test.each(sizedRows(1, [...rules, [["a/", "c/"], undefined]]))(
     "a schema over %j (%s) accepts what it would from a new snapshot",
     (prefixes, merge) =>
       fc.assert(
@@ -309,15 +408,16 @@ describe("after any changes", () => {
         for (const step of steps) {
           const before = live.value;
           await take(node, live, step);
-          const { live: started } = await follow(storedIn(node), ["a/"], { resolve: true });
+          const started = connect(new ScriptedNode(storedIn(node))).config.live(["a/"]);
+          const { ok } = await started.ready();
           started.close();
           const { rejected } = started.status;
-          const kept = Object.entries(before).filter(([one]) =>
-            rejected.some(({ name }) => name === one),
-          );
-          expect(new Map(Object.entries(live.value))).toEqual(
-            new Map([...Object.entries(started.value), ...kept]),
-          );
+          expect(ok).toBe(rejected.length === 0);
+          if (ok) expect(live.value).toEqual(started.value);
+          for (const { name } of rejected)
+            expect(new Map(Object.entries(live.value)).get(name)).toEqual(
+              new Map(Object.entries(before)).get(name),
+            );
           expect(live.status.rejected.toSorted(byName)).toEqual(rejected.toSorted(byName));
         }
         live.close();

@@ -1,4 +1,4 @@
-/** An invalid override must not cost a new process the valid layers below it. */
+/** An invalid override stops a new process, and costs a running one nothing else. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { z } from "zod";
@@ -16,14 +16,16 @@ const schema = z
   .refine(({ low, high }) => low <= high, { path: ["high"] })
   .refine(({ zone }) => zone !== "nowhere");
 const db = { host: "a", pool: { min: 1, max: 9 } };
-const base = { "0/db": db, "0/low": 1, "0/high": 9, "0/zone": "a" };
 
-/** Starts a live config on keys that were written in the given order. */
-function start(keys: object, rules = {}) {
+/** Gives a new live config each set of keys in turn. Later keys of a set were written later. */
+function follow(sets: readonly object[], rules = {}) {
   const values = new LiveValues({ prefixes: ["0/", "1/", "2/"], schema, json: JSON, ...rules });
-  values.take(Object.entries(keys), true);
-  const { published, rejected } = values.accept(new Map(Object.keys(keys).map((k, at) => [k, at])));
-  return { value: published?.read(), rejected: rejected.map(({ key }) => key).sort() };
+  return sets.map((keys) => {
+    values.take(Object.entries(keys), true);
+    const writtenAt = new Map(Object.keys(keys).map((key, at) => [key, at]));
+    const { published, rejected } = values.accept(writtenAt);
+    return { value: published?.read(), rejected: rejected.map(({ key }) => key) };
+  });
 }
 
 const valid = Object.entries({
@@ -47,7 +49,7 @@ const invalid = [
   ["zone", "nowhere"],
 ];
 
-test("one invalid key costs only itself, in any layer and with any kind of merge", () => {
+test("an invalid key in any layer gives a new process no values, and a running one its last", () => {
   const override = (choices) =>
     fc
       .tuple(fc.constantFrom(1, 2), fc.constantFrom(...choices))
@@ -71,63 +73,23 @@ test("one invalid key costs only itself, in any layer and with any kind of merge
         ...Object.fromEntries(overrides),
       };
       fc.pre(!(key in good));
-      const started = start({ ...good, [key]: value }, rules);
+      const bad = { ...good, [key]: value };
+      const [before, after] = follow([good, bad], rules);
+      expect(before.rejected).toEqual([]);
       // A later layer may hide the invalid value.
-      fc.pre(started.rejected.length > 0);
-      expect(started).toEqual({ value: start(good, rules).value, rejected: [key] });
+      fc.pre(after.rejected.length > 0);
+      expect(after).toEqual({ value: before.value, rejected: [key] });
+      expect(follow([bad, good], rules).map(({ value }) => value)).toEqual([
+        undefined,
+        before.value,
+      ]);
     },
   );
   fc.assert(property, { numRuns: sized(200, 5_000) });
 });
 
-const many = Object.fromEntries(Array.from({ length: 70 }, (_, at) => [`1/other${at}`, at]));
-
-test.each([
-  ["a rule on the whole object", { "1/zone": "nowhere" }, {}],
-  ["a rule that names a key of the base", { "1/low": 50 }, {}],
-  ["several rules", { "1/db/host/name": "a", "1/db/pool/min": 50, "2/low": "one" }, {}],
-  [
-    "a rule on a map that needs its layer",
-    { "1/db/pool/min": 50 },
-    { "0/zone": undefined, "1/zone": "a" },
-  ],
-])("old overrides that break %s are found among many newer keys", (_, bad, more) => {
-  expect(start({ ...base, ...bad, ...more, ...many })).toEqual({
-    value: { db, low: 1, high: 9, zone: "a" },
-    rejected: Object.keys(bad),
-  });
-});
-
-test("an invalid field costs no map of its own layer, and an invalid base costs no override", () => {
-  expect(start({ ...base, "0/db/host": 1 }).rejected).toEqual(["0/db/host"]);
-  const started = start({ ...base, "0/low": "one", "1/high": 5 }, { defaults: { low: 0 } });
-  expect(started).toEqual({ value: { db, low: 0, high: 5, zone: "a" }, rejected: ["0/low"] });
-});
-
-test("of two overrides that break a rule together, the one in the later layer is rejected", () => {
-  expect(start({ ...base, "2/low": 7, "1/high": 5 }).rejected).toEqual(["2/low"]);
-});
-
-test("the work to reject two mistyped overrides does not grow with the valid ones", () => {
-  const checksWith = (others: object) => {
-    let checks = 0;
-    const counting = z.preprocess((value) => {
-      checks += 1;
-      return value;
-    }, schema);
-    const keys = { ...base, "1/low": "one", "1/high": "two", ...others };
-    expect(start(keys, { schema: counting }).rejected).toEqual(["1/high", "1/low"]);
-    return checks;
-  };
-  expect(checksWith(many)).toBe(checksWith({ "1/other": 0 }));
-});
-
-test("an override that breaks the rules of two keys in a middle layer costs neither", () => {
-  const both = schema.refine(({ low }) => low < 50, { path: ["zone"] });
-  const lenient = z.preprocess(
-    (all) => (all.zone === "a" && all.high === 9 ? { ...all, low: 1 } : all),
-    both,
-  );
-  const keys = { ...base, "1/high": 8, "1/zone": "b", "2/low": 50 };
-  expect(start(keys, { schema: lenient }).rejected).toEqual(["2/low"]);
+test("a valid override that arrives together with an invalid one is used", () => {
+  const base = { "0/db": db, "0/low": 1, "0/high": 9, "0/zone": "a" };
+  const [, after] = follow([base, { ...base, "1/low": 50, "1/high": 8, "2/zone": "b" }]);
+  expect(after).toEqual({ value: { db, low: 1, high: 8, zone: "b" }, rejected: ["1/low"] });
 });

@@ -108,15 +108,8 @@ describe("a client's name", () => {
     expect(second?.id).not.toBe(first?.id);
   });
 
-  test.each(["a\nb", "é".repeat(129), 7])("is ignored with a warning if it is %j", async (name) => {
-    const warnings = [];
-    const { app, prefix, rows } = site({
-      name,
-      environment: { warn: (text) => warnings.push(text) },
-    });
-    await must(app.config.live(prefix).ready());
-    expect((await rows())[0].name).toMatch(/ process /);
-    expect(warnings).toEqual([expect.stringContaining("name is ignored")]);
+  test.each(["a\nb", "é".repeat(129), 7])("throws if it is %j", (name) => {
+    expect(() => site({ name })).toThrow("name must be a string of at most 256 bytes");
   });
 
   test("does not replace an owner that the program has set", async () => {
@@ -190,7 +183,7 @@ describe("a live config", () => {
     ]);
   });
 
-  test("is current after a change that a later layer hides, and rejects only in the layer at fault", async () => {
+  test("is current after a change that a later layer hides, and a rejection shows under every layer", async () => {
     const { app, prefix, put, settled } = site();
     const [base, prod] = [`${prefix}base/`, `${prefix}prod/`];
     await put(`${prod}max`, 2);
@@ -199,7 +192,7 @@ describe("a live config", () => {
     expect(await settled()).toMatchObject({ state: "current", prefixes: [base, prod] });
     await put(`${prod}theme`, 5);
     expect((await settled({ prefix: prod })).state).toBe("rejected");
-    expect((await settled({ prefix: base })).state).toBe("current");
+    expect((await settled({ prefix: base })).state).toBe("rejected");
   });
 
   test("that rejects a value through a reference is rejected for the key that it refers to", async () => {
@@ -273,7 +266,9 @@ describe("a live config", () => {
     await put(`${prefix}max`, "two");
     const live = app.config.live(prefix, { schema });
     const before = await settled();
-    await must(live.ready({ minRevision: await put(`other-${prefix}`, 1) }));
+    expect(await live.ready({ minRevision: await put(`other-${prefix}`, 1) })).toMatchObject({
+      error: { code: "invalid_value" },
+    });
     tap.breakAll();
     await until(async () =>
       (await rows()).every(({ connection }) => connection !== before.connection),
@@ -304,14 +299,17 @@ describe("a live config", () => {
     const secretive = z.object({ max: z.number({ error: "secret message" }).default(1) });
     const modRevision = await put(`${prefix}max`, "secret value");
     const live = app.config.live(prefix, { schema: secretive });
-    await must(live.ready());
-    await must(live.ready({ minRevision: await put(`other-${prefix}`, 1) }));
-    await must(live.ready({ minRevision: await put(`other-${prefix}`, 2) }));
+    const failed = { error: { code: "invalid_value" } };
+    expect(await live.ready()).toMatchObject(failed);
+    for (const other of [1, 2])
+      expect(await live.ready({ minRevision: await put(`other-${prefix}`, other) })).toMatchObject(
+        failed,
+      );
     const rejected = [{ key: `${prefix}max`, fallback: "default", modRevision }];
     expect(tap.sent.slice(1, 3)).toEqual([
       {
         name: "watch:confirm",
-        payload: { watchId: "w", report: { revision: modRevision, rejected } },
+        payload: { watchId: "w", report: { revision: modRevision, rejected, incomplete: true } },
       },
       { name: "watch:confirm", payload: { watchId: "w" } },
     ]);

@@ -1,6 +1,9 @@
 /** How a live config combines keys: rules on the whole object, nested schemas and layers. */
-import { describe, expect, test } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
+import { withMovedReferences } from "../../../openapi/client/config/references.ts";
 import { hostEnvironment } from "../../../openapi/client/environment.ts";
 import type { LiveCache, LiveConfig } from "../../../openapi/client/index.ts";
 import { RejectionLog } from "../../../openapi/client/live/rejection-log.ts";
@@ -30,6 +33,36 @@ function listening() {
   return { config, warnings };
 }
 
+/** Starts a live config of an empty prefix, and then writes all values in one revision. */
+async function runningWith(prefix: string, values: object, options: object) {
+  const { config } = listening();
+  const live = config.live(prefix, options);
+  await must(live.ready());
+  const writes = Object.entries(values).map(([name, value]) => ({ key: prefix + name, value }));
+  const { revision } = await must(config.transact({ writes }));
+  await until(() => (live.revision ?? 0) >= revision);
+  return live;
+}
+
+/** The endpoint of a server that drops every connection. */
+async function unreachable(): Promise<string> {
+  const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+function memoryCache() {
+  let text: string | null = null;
+  const cache: LiveCache = {
+    read: async () => text,
+    write: async (written) => {
+      text = written;
+    },
+  };
+  return cache;
+}
+
 const rejectedIn = ({ status }: Pick<LiveConfig<unknown>, "status">) =>
   status.rejected.map(({ name }) => name).sort();
 
@@ -41,23 +74,29 @@ describe("a rule on the whole object", () => {
   test.each([
     ["names no key", "whole/", z.object(shape).refine(isOrdered)],
     ["names another key", "other/", z.object(shape).refine(isOrdered, { path: ["max"] })],
-  ])("that %s rejects only the value at fault, also after a restart", async (_, prefix, schema) => {
+  ])("that %s rejects only the value at fault, and stops a restart", async (_, prefix, schema) => {
     const { config } = listening();
     const running = config.live(prefix, { schema, defaults });
+    await must(running.ready());
     await write(prefix, { max: 20, min: 50, theme: "dark" }, running);
     const restarted = config.live(prefix, { schema, defaults });
-    await must(restarted.ready());
-    for (const live of [running, restarted])
-      expect([live.value, rejectedIn(live)]).toEqual([{ min: 1, max: 20, theme: "dark" }, ["min"]]);
+    expect(await restarted.ready()).toMatchObject({ error: { code: "invalid_value" } });
+    expect([running.value, rejectedIn(running)]).toEqual([
+      { min: 1, max: 20, theme: "dark" },
+      ["min"],
+    ]);
     await write(prefix, { max: 60 }, running);
     expect([running.value, rejectedIn(running)]).toEqual([{ min: 50, max: 60, theme: "dark" }, []]);
   });
 
   test("blames the later of two writes that are valid alone", async () => {
+    const options = { schema: z.object(shape).refine(isOrdered), defaults, cache: memoryCache() };
+    const earlier = listening().config.live("later/", options);
+    await write("later/", { min: 2, max: 9 }, earlier);
+    await earlier[Symbol.asyncDispose]();
     await write("later/", { min: 8, max: 5 });
-    const schema = z.object(shape).refine(isOrdered);
-    const live = listening().config.live("later/", { schema, defaults });
-    expect(await must(live.ready())).toEqual({ min: 8, max: 10, theme: "plain" });
+    const live = listening().config.live("later/", options);
+    expect(await must(live.ready())).toEqual({ min: 8, max: 9, theme: "plain" });
   });
 
   test("keeps values that are valid only together, beside two that break rules", async () => {
@@ -67,31 +106,223 @@ describe("a rule on the whole object", () => {
       .refine(({ cert, key }) => (cert === undefined) === (key === undefined))
       .refine(({ a }) => a !== "bad")
       .refine(({ b }) => b !== "bad");
-    await write("pair/", { a: "bad", cert: "c", b: "bad", key: "k" });
-    const live = listening().config.live("pair/", { schema });
-    expect(await must(live.ready())).toEqual({ cert: "c", key: "k" });
+    const live = await runningWith(
+      "pair/",
+      { a: "bad", cert: "c", b: "bad", key: "k" },
+      { schema },
+    );
+    expect(live.value).toEqual({ cert: "c", key: "k" });
   });
 
   test("rejects only the unknown keys of a strict object", async () => {
-    await write("strict/", { ...defaults, typo: 1, stray: 2 });
-    const live = listening().config.live("strict/", { schema: z.strictObject(shape) });
-    expect([await must(live.ready()), rejectedIn(live)]).toEqual([defaults, ["stray", "typo"]]);
+    const options = { schema: z.strictObject(shape), defaults };
+    const live = await runningWith("strict/", { min: 2, typo: 1, stray: 2 }, options);
+    expect([live.value, rejectedIn(live)]).toEqual([{ ...defaults, min: 2 }, ["stray", "typo"]]);
   });
 });
 
-test("a default in place of a rejected value fails a strict ready(), and warns otherwise", async () => {
-  const { config, warnings } = listening();
-  await write("ready/", { size: "many" });
-  const schema = z.object({ size: z.number() });
-  const live = config.live("ready/", { schema, defaults: { size: 1 } });
-  expect(await live.ready({ strict: true })).toMatchObject({
-    error: { code: "invalid_value", issues: [{ path: ["size"] }] },
+describe("a rejected value", () => {
+  const schema = z.object({ size: z.number(), theme: z.string() });
+  const defaults = { size: 1, theme: "plain" };
+  const failure = { error: { code: "invalid_value", issues: [{ path: ["size"] }] } };
+
+  test("fails ready() until its key has had a valid value, and no part is used", async () => {
+    const { config, warnings } = listening();
+    await write("ready/", { size: "many", theme: "dark" });
+    const live = config.live("ready/", { schema, defaults });
+    const seen: unknown[] = [];
+    live.onChange(({ value }) => seen.push(value));
+    expect(await live.ready()).toMatchObject(failure);
+    expect([live.status.source, seen]).toEqual(["defaults", []]);
+    expect(warnings).toEqual([expect.stringContaining('ignores the value of "ready/size"')]);
+    await write("ready/", { size: 2 }, live);
+    await write("ready/", { size: "many" }, live);
+    expect(await must(live.ready({ strict: true }))).toEqual({ size: 2, theme: "dark" });
+    await expect(live.ready({ strict: false })).rejects.toThrow("always strict");
   });
-  expect([await must(live.ready()), await must(live.ready())]).toEqual([{ size: 1 }, { size: 1 }]);
-  expect(warnings).toEqual([expect.stringContaining('ignores the value of "ready/size"')]);
-  await write("ready/", { size: 2 }, live);
-  await write("ready/", { size: "many" }, live);
-  expect(await must(live.ready({ strict: true }))).toEqual({ size: 2 });
+
+  test("is replaced by the cached value of its key, but not by a default that a cache implies", async () => {
+    const [empty, full] = [memoryCache(), memoryCache()];
+    const restart = async (cache: LiveCache) => {
+      await using live = listening().config.live("restart/", { schema, defaults, cache });
+      return await live.ready();
+    };
+    await must(restart(empty));
+    await write("restart/", { size: 2 });
+    await must(restart(full));
+    await write("restart/", { size: "many" });
+    expect(await must(restart(full))).toEqual({ size: 2, theme: "plain" });
+    expect(await restart(empty)).toMatchObject(failure);
+
+    const fresh = memoryCache();
+    expect(await restart(fresh)).toMatchObject(failure);
+    expect(await fresh.read()).toBeNull();
+  });
+
+  test.each([
+    ["invalid", "many", 2],
+    ["dangling", { $ref: "keyhold:nowhere" }, undefined],
+  ])("of a new key (%s) also fails a restart without the cluster", async (title, bad, size) => {
+    const [prefix, cache] = [`offline-${title}/`, memoryCache()];
+    const endpoint = await unreachable();
+    const restart = async () => {
+      const { config } = connect({ endpoints: [endpoint], environment: { warn() {} } });
+      await using live = config.live(prefix, { schema, defaults, cache });
+      await until(() => live.status.source === "cache");
+      return await live.ready({ timeoutMs: 1 });
+    };
+    const runWhile = async (values: Readonly<Record<string, unknown>>) => {
+      await using live = listening().config.live(prefix, { schema, defaults, cache });
+      await live.ready();
+      await write(prefix, values, live);
+    };
+    await runWhile({ theme: "dark", size: bad });
+    expect(await restart()).toMatchObject(failure);
+    await runWhile({ size, theme: 7 });
+    expect(await must(restart())).toEqual({ size: size ?? 1, theme: "dark" });
+  });
+});
+
+describe("a key that misses the field that it names", () => {
+  const db = z.object({ host: z.string(), hosts: z.array(z.string()).optional() });
+  const schema = z.object({
+    db: db.default({ host: "d" }),
+    hosts: z.array(z.string()).min(1).default(["d"]),
+    tenants: z.record(z.string(), db).default({}),
+    limits: z.record(z.string(), z.record(z.string(), z.number())).default({}),
+    "pool.size": z.coerce.number().default(1),
+    password: z.string().min(1).default("p"),
+  });
+  const defaults = { db: { host: "d" }, hosts: ["d"] };
+
+  test.each([
+    ["miss1:", "db:host", "db/host", { schema }],
+    ["miss2.", "db.host", "db/host", { schema }],
+    ["miss3_", "db_host", "db/host", { schema }],
+    ["miss4/", "db.host", "db/host", { schema }],
+    ["miss5/", "hosts/0", "hosts", { schema }],
+    ["miss6/", "db/hosts/0", "db/hosts", { schema }],
+    ["miss7:", "tenants:a:host", "tenants/a/host", { schema }],
+    ["miss8/", "pool/size", "pool.size", { schema }],
+    ["miss9:", "db:host", "db", { defaults }],
+    ["miss10/", "hosts/1", "hosts", { defaults }],
+  ])("%s%s is rejected in favor of %s", async (prefix, name, right, options) => {
+    const running = await runningWith(prefix, { [name]: "x", password: "new" }, options);
+    expect([running.value, rejectedIn(running)]).toMatchObject([
+      { ...defaults, password: "new" },
+      [name],
+    ]);
+    expect(await listening().config.live(prefix, options).ready()).toMatchObject({
+      error: { code: "invalid_value", detail: expect.stringContaining(`"${prefix}${right}"`) },
+    });
+  });
+
+  test("is not assumed for a declared name, a record's name or an unrelated key", async () => {
+    const unrelated = [
+      "db.other",
+      "db_host",
+      "hosts/note",
+      "pool.size/0",
+      "password.length",
+      "a.b",
+    ];
+    await write("hit/", {
+      ...Object.fromEntries(unrelated.map((name) => [name, "x"])),
+      "pool.size": 2,
+      "limits/example.com": { a: 1 },
+    });
+    expect(await must(connect().config.live("hit/", { schema }).ready())).toMatchObject({
+      ...defaults,
+      "pool.size": 2,
+      limits: { "example.com": { a: 1 } },
+    });
+  });
+});
+
+describe("references", () => {
+  const reference = { $ref: "keyhold:refs-host" };
+
+  test("resolve unless the program says otherwise, and never come raw from a cache", async () => {
+    await write("refs", { "-host": "h", "/url": reference });
+    const cache = memoryCache();
+    const raw = connect().config.live("refs/", { resolve: false, cache });
+    expect(await must(raw.ready())).toEqual({ url: reference });
+    await raw[Symbol.asyncDispose]();
+
+    const live = listening().config.live("refs/", { cache });
+    const seen: unknown[] = [];
+    live.onChange(({ value }) => seen.push(value));
+    await must(live.ready());
+    expect(seen).toEqual([{ url: "h" }]);
+  });
+
+  test("with other fields are broken, unlike a $ref of another scheme", async () => {
+    const other = { $ref: "#/base", port: 2 };
+    await write("beside/", { base: { port: 1 }, other });
+    const live = listening().config.live("beside/");
+    await must(live.ready());
+    await write("beside/", { db: { $ref: "keyhold:beside/base", port: 2 } }, live);
+    expect(live.value).toEqual({ base: { port: 1 }, other });
+    expect(await live.ready()).toMatchObject({
+      error: { detail: expect.stringContaining("other fields next to $ref") },
+    });
+  });
+
+  test("keep their other fields in a copy", () => {
+    const under = (top: string) => ({ $ref: `keyhold:${top}x`, tls: { $ref: `keyhold:${top}y` } });
+    expect(withMovedReferences(under("a/"), { source: "a/", target: "b/" })).toEqual(under("b/"));
+  });
+});
+
+describe("without a merge rule, a stored map", () => {
+  const schema = z.object({ db: z.object({ host: z.string(), port: z.number().optional() }) });
+  const defaults = { db: { host: "localhost", port: 1 } };
+
+  test.each([
+    ["bare-map/", { defaults }],
+    ["typed-map/", { defaults, schema }],
+  ])("under %s must have all fields of its default", async (prefix, options) => {
+    const ready = (more = {}) =>
+      listening()
+        .config.live(prefix, { ...options, ...more })
+        .ready();
+    await write(prefix, { db: { host: "h" } });
+    expect((await ready()).error.detail).toMatch(
+      /lacks "db\/port".*merge: "deep".*merge: "replace"/,
+    );
+    expect(await must(ready({ merge: "deep" }))).toEqual({ db: { host: "h", port: 1 } });
+    expect(await must(ready({ merge: "replace" }))).toEqual({ db: { host: "h" } });
+    await write(prefix, { db: { host: "h", port: 2 } });
+    expect(await must(ready())).toEqual({ db: { host: "h", port: 2 } });
+  });
+
+  test("may leave a field to a key of its own, as long as that key exists", async () => {
+    const live = await runningWith(
+      "split/",
+      { db: { host: "h" }, "db/port": 2 },
+      { schema, defaults },
+    );
+    expect([live.value, rejectedIn(live)]).toEqual([{ db: { host: "h", port: 2 } }, []]);
+    await write("split/", { "db/port": undefined }, live);
+    expect([live.value, rejectedIn(live)]).toEqual([{ db: { host: "h", port: 2 } }, ["db/port"]]);
+  });
+
+  test("may lack what the schema strips", async () => {
+    await write("stripped/", {
+      "a/db": { host: "a", legacy: true },
+      "b/db": { host: "b" },
+      "a/other": { x: 1 },
+      "b/other": { y: 1 },
+    });
+    const live = connect().config.live(["stripped/a/", "stripped/b/"], { schema });
+    expect(await must(live.ready())).toEqual({ db: { host: "b" } });
+  });
+
+  test("names both rules if it drops a required field", async () => {
+    await write("required/", { "a/db": { host: "a", port: 1 }, "b/db": { port: 2 } });
+    const live = listening().config.live(["required/a/", "required/b/"], { schema });
+    expect((await live.ready()).error.detail).toMatch(/"required\/b\/db" lacks "db\/host".*"deep"/);
+  });
 });
 
 describe("ready() blames only what is wrong", () => {
@@ -137,7 +368,7 @@ describe("ready() blames only what is wrong", () => {
       schema: z.object({ a: z.number("not a"), b: z.number("not b") }),
       defaults: { a: 1, b: 1 },
     });
-    await must(live.ready());
+    expect((await live.ready()).ok).toBe(false);
     expect(live.status.rejected).toEqual([
       { name: "a", detail: "a: not a" },
       { name: "b", detail: "b: not b" },
@@ -166,6 +397,7 @@ describe("a running live config logs", () => {
       users: z.record(z.string(), z.number()),
     });
     const live = config.live("leak/", { schema, defaults: { url: "", users: {} } });
+    await must(live.ready());
     await write("leak/", { url: "hunter2", users: { hunter2: "x" } }, live);
     expect(live.status.rejected.map(({ detail }) => /hunter2/.test(detail))).toEqual([true, true]);
     expect(warnings.map((line) => /hunter2/.test(line))).toEqual([false, false]);
@@ -174,7 +406,9 @@ describe("a running live config logs", () => {
   test("a broken reference, without its text", async () => {
     const { config, warnings } = listening();
     await write("dangling/", { url: { $ref: "keyhold:hunter2" } });
-    await must(config.live("dangling/", { resolve: true }).ready());
+    expect(await config.live("dangling/").ready()).toMatchObject({
+      error: { code: "invalid_value" },
+    });
     expect(warnings).toEqual([
       expect.stringContaining('the value of "dangling/url": it has a broken reference. '),
     ]);
@@ -209,6 +443,7 @@ describe("a nested schema", () => {
     });
     const defaults = { server: { host: "a", port: 1, tls: { on: false } }, "pool/size": 1 };
     const live = listening().config.live("nested/", { schema, defaults });
+    await must(live.ready());
     await write("nested/", { "server/tls/on": true, "pool/size": 5, "server/host": 7 }, live);
     const changes: unknown[] = [];
     live.onChange(({ differences }) => changes.push(differences));
@@ -235,7 +470,7 @@ describe("a nested schema", () => {
       "db/host": "h",
     });
     const live = connect().config.live("kinds/", { schema });
-    expect(await must(live.ready({ strict: true }))).toEqual([1, 2, "h"]);
+    expect(await must(live.ready())).toEqual([1, 2, "h"]);
   });
 
   test("is not assumed for a record, or for a key below a string", async () => {
@@ -250,25 +485,47 @@ describe("a nested schema", () => {
   test("is asked for if only the defaults are nested", async () => {
     await write("bare/", { "server/port": 80 });
     const live = connect().config.live("bare/", { defaults: { server: { port: 1 } } });
-    expect(await live.ready({ strict: true })).toMatchObject({
+    expect(await live.ready()).toMatchObject({
       error: { detail: expect.stringContaining("pass a nested schema") },
     });
   });
 });
 
-test("a prefix without its slash is reported", async () => {
-  const { config, warnings } = listening();
-  await write("slash/", { theme: "dark" });
-  const live = config.live("slash", { defaults: { theme: "plain" } });
-  expect(await live.ready({ strict: true })).toMatchObject({
-    error: { detail: expect.stringMatching(/lacks its slash.*use "slash\/"$/) },
+test("a later layer may set a field of a map that also has a nested default", async () => {
+  await write("patch/", { "a/db": { port: 2 }, "b/db/port": 3 });
+  const live = connect().config.live(["patch/a/", "patch/b/"], { defaults: { db: { port: 1 } } });
+  expect((await must(live.ready()))["db"]).toEqual({ port: 3 });
+});
+
+describe("a prefix", () => {
+  test.each(
+    ["shop", "shop/theme", "shop/*", "shop/*/", "shop/ ", " shop/", [["shop/", "prod"]]]
+      .flat()
+      .map((one) => [one]),
+  )("such as %j throws", (prefix) => {
+    expect(() => connect().config.live(prefix)).toThrow(/ends with a separator.*but got "/);
   });
-  const raw = config.live("slash");
-  expect(await must(raw.ready({ strict: true }))).toEqual({ "/theme": "dark" });
-  expect(warnings).toEqual([
-    expect.stringContaining('ignores the value of "slash/theme": the prefix "slash" lacks'),
-    ...Array(2).fill(expect.stringContaining('did you mean "slash/"?')),
-  ]);
+
+  test.each(["colon:", "dot.", "UNDERSCORE_", "dash-", "/etcd/"])(
+    "such as %s gives its keys",
+    async (prefix) => {
+      await write(prefix, { theme: "dark" });
+      const live = connect().config.live([prefix, `${prefix}empty/`]);
+      expect(await must(live.ready())).toEqual({ theme: "dark" });
+    },
+  );
+
+  test("may have no keys, unless it starts with a slash", async () => {
+    const { config } = listening();
+    const options = { defaults: { theme: "plain" } };
+    expect(await must(config.live("none/", options).ready())).toEqual({ theme: "plain" });
+    expect(await config.live("/none/", options).ready()).toMatchObject({
+      error: {
+        code: "invalid_value",
+        detail: 'no key starts with "/none/"; did you mean "none/"?',
+      },
+    });
+  });
 });
 
 describe("layers", () => {
@@ -295,15 +552,17 @@ describe("layers", () => {
     expect([seen, live.origins.get("c")]).toEqual([[{ a: 5, b: 2, c: 4, d: 0 }], "l/shop/c"]);
   });
 
-  test("fall back to an earlier layer for a rejected value, and name its key", async () => {
+  test("never fall back to an earlier one for a rejected value, and name its key", async () => {
     await write("bad/", { "a/size": 1, "b/size": "many" });
     const schema = z.object({ size: z.number() });
     const live = listening().config.live(["bad/a/", "bad/b/"], { schema });
-    expect(await live.ready({ strict: true })).toMatchObject({
+    expect(await live.ready()).toMatchObject({
       error: { detail: expect.stringMatching(/\(in bad\/b\/size\)$/) },
     });
     await write("bad/", { "a/size": 2 }, live);
-    expect(live.value).toEqual({ size: 2 });
+    expect(live.value).toBeUndefined();
+    await write("bad/", { "b/size": undefined }, live);
+    expect(await must(live.ready())).toEqual({ size: 2 });
   });
 
   test("merge nested keys, where a later whole object replaces earlier parts", async () => {
@@ -329,17 +588,11 @@ describe("layers", () => {
 
   test("resolve references, and start from a cache of the same layers only", async () => {
     await write("ref/", { host: "h", "a/url": "none", "b/url": { $ref: "keyhold:ref/host" } });
-    let text: string | null = null;
-    const cache: LiveCache = {
-      read: async () => text,
-      write: async (written) => {
-        text = written;
-      },
-    };
+    const cache = memoryCache();
     const layers = ["ref/a/", "ref/b/"];
-    await must(connect().config.live(layers, { cache, resolve: true }).ready());
-    await until(() => text !== null);
-    const { config } = connect({ endpoints: ["http://127.0.0.1:1"] });
+    await must(connect().config.live(layers, { cache }).ready());
+    await until(async () => (await cache.read()) !== null);
+    const { config } = connect({ endpoints: [await unreachable()] });
     const cached = config.live(layers, { cache });
     const other = config.live(layers.toReversed(), { cache });
     await until(() => cached.value !== undefined && other.status.cacheFailure !== null);

@@ -68,7 +68,9 @@ test.each([
 ])(
   "%s with %j sends one request, and none once its signal has aborted",
   async (call, args, hook, line, body) => {
-    const { client, finish, requests, reported } = withHooks();
+    const { client, finish, requests, reported } = withHooks(
+      call === "barriers.arrive" ? { b: [success({ passed: true })] } : {},
+    );
     const [group, method] = call.split(".");
     await unwrap(finish(client[group][method](...args)));
     expect(reported).toEqual([hook]);

@@ -19,6 +19,9 @@ export const token = { name: "x", fence: 7, storeId: "s1", leaseId: "l7", ...ter
 export const grant = (more = {}) => json(200, { ...token, ticket: null, ...more });
 export const queued = (ticket = 5) => json(202, { name: "x", ticket });
 export const success = (more = {}) => json(200, { ...token, ...more });
+/** The response to an inspection of a lock. */
+export const heldBy = (owner: string | null) => success({ holders: [{ ...token, owner }] });
+export const free = success({ holders: [] });
 export const silence: Step = () => new Promise(() => {});
 
 export function delayed(delayMs: number, response: FakeResponse): Step {
@@ -48,7 +51,9 @@ export function withScript(script: Script = {}, options: Partial<ClientOptions> 
 
     const { signal } = request;
     const action = path.includes("/queue/") ? "cancel" : path.split("/").at(-1);
-    const steps = script[action] ?? [action === "acquire" ? grant() : success()];
+    const steps = script[action] ?? [
+      action === "acquire" ? grant() : request.method === "GET" ? free : success(),
+    ];
     const step = steps[sent(action).length] ?? steps.at(-1);
     const [query, headers] = [searchParams, request.headers].map(Object.fromEntries);
     const body = JSON.parse((await request.text()) || "null");

@@ -34,10 +34,14 @@ describe("a set of locks", () => {
     ["bad_response", grantOf([]), waiting],
     ["wait_timeout", problem(409, "wait_timeout"), waiting],
     ["invalid_request", problem(400, "invalid_request"), terms],
-  ])("fails with %s after one request", async (code, response, options) => {
+  ])("fails with %s after one acquire", async (code, response, options) => {
     const { locks, finish, actions } = withScript({ acquire: [response] });
     const { error } = await finish(locks.acquireAll(names, options));
-    expect([error.code, actions()]).toEqual([code, "acquire"]);
+    // A timeout looks for the holder.
+    expect([error.code, actions()]).toEqual([
+      code,
+      code === "wait_timeout" ? "acquire a b c" : "acquire",
+    ]);
   });
 
   test.each([{ limit: 2 }, { reentryKey: "r" }, { lockDelayMs: 1 }])(

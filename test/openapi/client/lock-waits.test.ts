@@ -5,7 +5,9 @@ import { problem } from "./fake-node.ts";
 import {
   afterSuspend,
   delayed,
+  free,
   grant,
+  heldBy,
   queued,
   silence,
   success,
@@ -33,6 +35,94 @@ describe("an acquire", () => {
     const { locks, finish, nowMs } = withScript({ acquire: [delayed(2_000, queued()), silence] });
     const { error } = await finish(locks.acquire("x", { ...terms, waitMs: 4_000 }));
     expect([error.code, nowMs()]).toEqual(["outcome_unknown", 14_000]);
+  });
+});
+
+test.each([
+  ["acquire", ({ locks }) => locks.acquire("x")],
+  ["tryAcquire", ({ locks }) => locks.tryAcquire("x")],
+  ["acquireAll", ({ locks }) => locks.acquireAll(["x"])],
+  ["using", ({ locks }) => locks.using("x", {}, () => {})],
+  ["campaign", ({ elections }) => elections.campaign("x")],
+  ["lead", ({ elections }) => elections.lead("x", {}, () => {})],
+  ["join", ({ groups }) => groups.join("g", { member: "m" }, () => {})],
+])("%s asks for a TTL of 15 s by default", async (_, call) => {
+  const { client, finish, requests } = withScript();
+  expect([(await finish(call(client))).ok, requests[0].body.ttlMs]).toEqual([true, 15_000]);
+});
+
+describe("timeoutMs", () => {
+  const timedOut = problem(409, "wait_timeout", { ticket: 5 });
+
+  test.each([
+    ["acquire", { timeoutMs: 900 }, 900],
+    ["acquire", { timeoutMs: 900, waitMs: 5_000 }, 900],
+    ["acquire", { timeoutMs: 900, waitMs: 300 }, 300],
+    ["acquire", { timeoutMs: 900, waitMs: 0 }, 0],
+    ["tryAcquire", { timeoutMs: 900 }, 0],
+    ["campaign", { timeoutMs: 900 }, 900],
+  ])("makes %s with %o ask for a wait of %i ms", async (method, options, waitMs) => {
+    const { client, finish, requests } = withScript();
+    await finish({ ...client.locks, ...client.elections }[method]("x", options));
+    expect(requests[0].body.waitMs).toBe(waitMs);
+  });
+
+  test.each([
+    ["no leader", { acquire: [problem(503, "no_leader")] }, "no_leader"],
+    ["a silent node", { acquire: [silence] }, "outcome_unknown"],
+    ["a node that falls silent", { acquire: [queued(), silence], x: [silence] }, "outcome_unknown"],
+    [
+      "a late grant that cannot be renewed",
+      { acquire: [afterSuspend(5_000, grant())], keepalive: [silence], release: [silence] },
+      "lock_lost",
+    ],
+  ])("ends the call within half a second, with the error of %s", async (_, script, code) => {
+    const { locks, finish, nowMs } = withScript(script);
+    const { error } = await finish(locks.acquire("x", { timeoutMs: 2_000 }));
+    expect(error.code).toBe(code);
+    expect(nowMs()).toBeLessThan(2_500);
+  });
+
+  test("that passes before the cluster's verdict is a timeout, and leaves the queue", async () => {
+    const { locks, finish, run, sent } = withScript({
+      acquire: [queued(), silence, queued()],
+      x: [heldBy("ann")],
+    });
+    const { error } = await finish(locks.acquire("x", { timeoutMs: 2_000 }));
+    await run(100);
+    expect(error).toMatchObject({
+      code: "wait_timeout",
+      ticket: 5,
+      detail: expect.stringContaining("held by ann"),
+    });
+    expect(sent("cancel")).toHaveLength(1);
+  });
+
+  test("does not limit the work under the lock", async () => {
+    const { locks, finish, clock } = withScript();
+    const work = (hold) => new Promise((done) => clock.setTimer(30_000, () => done(hold.state)));
+    expect(await finish(locks.using("x", { timeoutMs: 100 }, work))).toEqual({
+      ok: true,
+      value: "held",
+    });
+  });
+
+  const late = 'The lock "x" was not granted within 900 ms.';
+
+  test.each([
+    ["x", { x: [heldBy("ann")] }, `${late} It is held by ann with fence 7.`],
+    ["x", { x: [heldBy(null)] }, `${late} It is held by lease l7 with fence 7.`],
+    ["x", { x: [denied] }, late],
+    ["x", { x: [silence] }, late],
+    [
+      ["x", "y"],
+      { x: [free], y: [heldBy("ann")] },
+      'The locks "x", "y" were not granted within 900 ms. "y" is held by ann with fence 7.',
+    ],
+  ])("names %j and its holder (case %#)", async (names, script, detail) => {
+    const { locks, finish } = withScript({ acquire: [timedOut], ...script });
+    const { error } = await finish(locks.using(names, { timeoutMs: 900 }, () => {}));
+    expect(error).toMatchObject({ code: "wait_timeout", detail });
   });
 });
 
@@ -149,7 +239,7 @@ describe("a waiter whose new token is late", () => {
 
 describe("a failed acquire", () => {
   test.each([
-    ["wait_timeout", true, ""],
+    ["wait_timeout", true, " x"],
     ["wait_cancelled", true, ""],
     ["permission_denied", true, " acquire cancel"],
     ["permission_denied", false, ""],

@@ -330,7 +330,8 @@ describe("aborting", () => {
         return node.received.length >= 3;
       });
       await acquiring;
-      expect(node.received.map((one) => one.json().waitMs)).toEqual([60_000, 60_000, 60_000]);
+      const acquires = node.received.filter(({ method }) => method === "POST");
+      expect(acquires.map((one) => one.json().waitMs)).toEqual([60_000, 60_000, 60_000]);
     },
   );
 

@@ -33,8 +33,8 @@ test.each(["a lock", "a set"])("%s with a fractional waitMs waits in the queue",
 
 test.each<[unknown, string]>([
   [null, "held"],
-  [60_000n, "held"],
-  [1n, "lost"],
+  [60_000, "held"],
+  [1, "lost"],
 ])("a hold with the renewForMs %o is %s after its TTL", async (given, state) => {
   const { name } = setUp();
   const url = String(connect.endpoints()[0]);
@@ -45,29 +45,17 @@ test.each<[unknown, string]>([
   expect(hold.state).toBe(state);
 });
 
-test("a barrier waits for a waitMs that is a string", async () => {
-  const { client, config, name } = setUp();
-  const first = client.barriers.arrive(name, { parties: 2, waitMs: "30000" as never });
-  await expect.poll(async () => (await config.get(name)).ok).toBe(true);
-  await must(client.barriers.arrive(name, { parties: 2 }));
-  expect(await must(first)).toMatchObject({ passed: true });
-});
-
-test("a set is acquired with a waitMs that is a string", async () => {
+test("a limit that is NaN or a string throws", async () => {
   const { client, name } = setUp();
-  const acquired = await client.locks.acquireAll([name], { ttlMs, waitMs: "30000" as never });
-  expect(acquired).toMatchObject({ ok: true });
-});
-
-test("NaN warns where it means no limit", async () => {
-  const { client, warnings, name } = setUp();
-  await must(client.locks.acquire(name, { ttlMs, renewForMs: Number.NaN }));
-  for (const leasesMax of [null, 1, Number.NaN])
-    await client.identity.limitPrincipal(name, { leasesMax });
-  expect(warnings).toEqual([
-    expect.stringContaining("options.renewForMs is NaN"),
-    expect.stringContaining("limits.leasesMax is NaN"),
-  ]);
+  const { locks, barriers, identity } = client;
+  const waitMs = "30000" as never;
+  for (const [call, message] of [
+    [() => barriers.arrive(name, { parties: 2, waitMs }), "waitMs is a string"],
+    [() => locks.acquireAll([name], { ttlMs, waitMs }), "waitMs is a string"],
+    [() => locks.acquire(name, { ttlMs, renewForMs: Number.NaN }), "renewForMs is NaN"],
+    [() => identity.limitPrincipal(name, { leasesMax: Number.NaN }), "with a number or null"],
+  ] as const)
+    await expect(call()).rejects.toThrow(message);
 });
 
 test.each([
@@ -84,21 +72,25 @@ test.each([
 });
 
 test.each([
-  [new Set(["secret"]), 'the value for "k" has the type Set, which is written as {}'],
-  [{ a: [new Map([["secret", 1]])] }, '"a.0" in the value for "k" has the type Map'],
+  [new Set(["secret"]), "the value is of the type Set, which JSON cannot represent"],
+  [{ a: [new Map([["secret", 1]])] }, '"a.0" in the value is of the type Map'],
   [{ a: /secret/ }, "type RegExp"],
-  [{ a: new Error("secret") }, "type Error"],
-  [{ a: Promise.resolve() }, "type Promise"],
+  [{ a: Object.assign(new Error("secret"), { code: 1 }) }, "type Error"],
+  [Promise.resolve(), "type Promise"],
   [new ArrayBuffer(1), "type ArrayBuffer"],
-  [{ a: new Uint8Array(1) }, "a field for each item"],
-  [Number.NaN, "written as null"],
-  [{ a: Number.POSITIVE_INFINITY }, "written as null"],
-  [{ a: new Date(Number.NaN) }, "written as null"],
-])("a put of %o succeeds, and warns once", async (value, message) => {
-  const { config, warnings } = setUp();
-  for (const _ of [1, 2]) await must(config.put("k", value));
-  expect(warnings).toEqual([expect.stringContaining(message)]);
-  expect(warnings[0]).not.toContain("secret");
+  [{ a: new Uint8Array(1) }, "type Uint8Array"],
+  [undefined, "is undefined"],
+  [Number.NaN, "is NaN"],
+  [{ a: Number.POSITIVE_INFINITY }, "is Infinity"],
+  [{ a: new Date(Number.NaN) }, "is an invalid Date"],
+  [{ a: Date.now }, "is a function"],
+  [[1, undefined], '"1" in the value is undefined'],
+])("a put of %o throws, and writes nothing", async (value, message) => {
+  const { config, name } = setUp();
+  const thrown = await config.put(name, value).catch(String);
+  expect(thrown).toEqual(expect.stringContaining(message));
+  expect(thrown).not.toContain("secret");
+  expect(await config.get(name)).toMatchObject({ error: { code: "key_not_found" } });
 });
 
 type Write = (config: KeyholdClient["config"], key: string, value: unknown) => Promise<unknown>;
@@ -108,24 +100,88 @@ test.each(
     update: (c, key, value) => c.update(key, () => value),
     patch: (c, key, value) => c.patch(key, value),
     transact: (c, key, value) => c.transact({ writes: [{ key, value }] }),
+    condition: (c, key, value) => c.transact({ conditions: [{ key, value }], writes: [] }),
+    check: (c, key, value) => c.check(key, value),
     propose: (c, key, value) => c.requests.propose([{ key, value }]),
     "rollouts.start": (c, key, value) => c.rollouts.start(key, value, { steps: [{ percent: 5 }] }),
   }),
-)("%s warns of a Set", async (_, write) => {
-  const { config, warnings, name } = setUp();
+)("%s throws for a Set", async (_, write) => {
+  const { config, name } = setUp();
   await must(config.put(name, {}));
-  await write(config, name, { tags: new Set([1]) });
-  expect(warnings).toEqual([expect.stringMatching(/tags" in .* has the type Set/)]);
+  await expect(write(config, name, { tags: new Set([1]) })).rejects.toThrow(/"tags" in .* Set/);
+  expect(await must(config.get(name))).toMatchObject({ version: 1 });
 });
 
-test("values that the client's JSON preserves get no warning", async () => {
+test("a write that has both a value and delete throws", async () => {
+  const { config, name: key } = setUp();
+  await must(config.put(key, 1));
+  const writes = [{ key, value: 3, delete: true }];
+  await expect(config.transact({ writes })).rejects.toThrow("both a value and delete");
+  await expect(config.requests.propose(writes)).rejects.toThrow("both a value and delete");
+  expect(await must(config.get(key))).toMatchObject({ value: 1 });
+  await must(config.transact({ writes: [{ key, value: undefined, delete: true }] }));
+});
+
+test("a lock call with a timeoutMs of 0 tries once", async () => {
+  const { client, name } = setUp();
+  const options = { timeoutMs: 0 };
+  const inner = () => client.locks.acquire(name, options).then(({ error }) => error?.code);
+  expect(await client.locks.using(name, options, inner)).toEqual({ ok: true, value: "lock_held" });
+});
+
+test("work that returns its own ok: false is told to wrap it", async () => {
+  const { client, name } = setUp();
+  const { error } = await client.locks.using(name, {}, () => ({ ok: false, reason: "sold out" }));
+  expect(error).toMatchObject({ code: "work_failed", detail: expect.stringContaining("wrap it") });
+});
+
+test("a call after a shutdown names it", async () => {
+  const { client, name } = setUp();
+  await client.shutdown();
+  for (const call of [
+    client.config.get(name),
+    client.config.put(name, 1),
+    client.locks.acquire(name),
+  ])
+    expect((await call).error?.detail).toContain("shut down");
+});
+
+test.each([['{"size":2}'], [[{ op: "remove", path: "/size" }]], [null], [false]])(
+  "a patch of %j throws, because it would replace the value",
+  async (patch) => {
+    const { config, name } = setUp();
+    await must(config.put(name, { size: 1 }));
+    await expect(config.patch(name, patch)).rejects.toThrow("a patch must be an object");
+    expect((await must(config.get(name))).value).toEqual({ size: 1 });
+  },
+);
+
+test("values that the client's JSON preserves are written", async () => {
   const stringify = (value: unknown) =>
     JSON.stringify(value, (_, part) => (part instanceof Set ? [...part] : part));
-  const { config, warnings } = setUp({ json: { parse: JSON.parse, stringify } });
+  const { config } = setUp({ json: { parse: JSON.parse, stringify } });
+  class Pool {
+    size = 1;
+    grow = () => this.size++;
+  }
+  const tagged = { [Symbol.toStringTag]: "Module", a: 1 };
   const own = { inner: new Map(), toJSON: () => 1 };
-  await must(config.put("k", [null, {}, { 0: 1, a: undefined }, new Date(), own, new Set([1])]));
+  await must(
+    config.put("k", [
+      null,
+      {},
+      { 0: 1, a: undefined },
+      new Date(0),
+      own,
+      new Set([1]),
+      new Pool(),
+      tagged,
+    ]),
+  );
+  expect((await must(config.getText("k"))).text).toBe(
+    '[null,{},{"0":1},"1970-01-01T00:00:00.000Z",1,[1],{"size":1},{"a":1}]',
+  );
   await must(config.transact({ writes: [{ key: "k", value: new Uint8Array(1) }] }));
-  expect(warnings).toEqual([]);
 });
 
 test.each(
@@ -174,7 +230,7 @@ test.each<Partial<ClientOptions>>([
   expect(counts).toEqual([1, 1]);
 });
 
-test.each([{}, { resolve: true }, { merge: "deep" as const }])(
+test.each([{}, { resolve: false }, { merge: "deep" as const }])(
   "a live config with %o rejects only the key that is nested too deeply",
   async (options) => {
     const { config, warnings, name } = setUp();
@@ -182,7 +238,7 @@ test.each([{}, { resolve: true }, { merge: "deep" as const }])(
     for (const prefix of prefixes) await putNested(`${prefix}fine`, 1_000);
     await putNested(`${name}/prod/deep`, 100_000);
     const live = config.live(prefixes, options);
-    expect(Object.keys(await must(live.ready({ timeoutMs: 3_000 })))).toEqual(["fine"]);
+    expect(await live.ready()).toMatchObject({ error: { code: "invalid_value" } });
     expect(live.status.rejected).toEqual([
       { name: "deep", detail: expect.stringContaining("more than 1000 levels") },
     ]);
@@ -196,7 +252,7 @@ test.each([900, 100_000])("a reference that adds %i levels to 900 is rejected", 
   const { config, name } = setUp();
   await putNested(name, levels);
   await putNested(`${name}/a`, 900, `{"$ref":"keyhold:${name}"}`);
-  const live = config.live(`${name}/`, { resolve: true });
-  await must(live.ready({ timeoutMs: 3_000 }));
+  const live = config.live(`${name}/`);
+  expect(await live.ready()).toMatchObject({ error: { code: "invalid_value" } });
   expect(live.status.rejected).toMatchObject([{ name: "a" }]);
 });

@@ -277,15 +277,64 @@ test("a deep merge combines object flags after each key's rollout has selected",
   expect(await flags.getObjectValue("db", {})).toEqual({ host: "b", port: 1 });
 });
 
-test("by default, a flag replaces an earlier one whole, and a warning names the lost field", async () => {
-  const warnings: string[] = [];
-  const client = connect({ environment: { warn: (message) => warnings.push(message) } });
+test("without a merge rule, a flag that drops a field fails the start, or the rollout's evaluations", async () => {
+  const client = connect({ environment: { warn: () => {} } });
   await must(client.config.put("whole/all/db", { host: "a", port: 1 }));
   await must(client.config.put("whole/prod/db", { host: "b" }));
-  const prefix = ["whole/all/", "whole/prod/"];
-  await OpenFeature.setProviderAndWait("whole", new KeyholdProvider(client, { prefix }));
-  expect(await OpenFeature.getClient("whole").getObjectValue("db", {})).toEqual({ host: "b" });
-  expect(warnings).toEqual([expect.stringContaining('which drops "db/port";')]);
+  const provider = new KeyholdProvider(client, { prefix: ["whole/all/", "whole/prod/"] });
+  const { flags } = observe("whole");
+  const errorMessage = expect.stringMatching(/lacks "db\/port".*"deep".*"replace"/);
+  await expect(OpenFeature.setProviderAndWait("whole", provider)).rejects.toThrow(
+    'lacks "db/port"',
+  );
+  expect(await flags.getObjectDetails("db", {})).toMatchObject({ reason: "ERROR", errorMessage });
+
+  await must(client.config.put("whole/prod/db", { host: "b", port: 2 }));
+  await expect.poll(() => flags.providerStatus).toBe("READY");
+  const rule = { steps: [{ percent: 0 }], labels: { ring: "canary" } };
+  await must(client.config.rollouts.start("whole/prod/db", { host: "c" }, rule));
+  await expect
+    .poll(() => flags.getObjectDetails("db", {}, { ring: "canary" }))
+    .toMatchObject({ reason: "ERROR", errorCode: "PARSE_ERROR", errorMessage });
+  expect(await flags.getObjectValue("db", {})).toEqual({ host: "b", port: 2 });
+});
+
+test("a rejected flag is stale if its key had a valid value, and otherwise an error", async () => {
+  const client = connect({ environment: { warn: () => {} } });
+  const values = { "all/new": 1, "all/fine": 2, "prod/old": 3 };
+  for (const [name, value] of Object.entries(values))
+    await must(client.config.put(`bad/${name}`, value));
+  const provider = new KeyholdProvider(client, { prefix: ["bad/all/", "bad/prod/"] });
+  await OpenFeature.setProviderAndWait("bad", provider);
+  const outcome = async (name: string) => {
+    const { value, reason, errorCode } = await OpenFeature.getClient("bad").getNumberDetails(
+      name,
+      0,
+    );
+    return `${value} ${errorCode ?? reason}`;
+  };
+  for (const name of ["new", "only", "old"])
+    await must(client.config.put(`bad/prod/${name}`, { $ref: "keyhold:bad/all/nothing" }));
+  await expect
+    .poll(() => Promise.all(["new", "only", "old", "fine"].map(outcome)))
+    .toEqual(["0 PARSE_ERROR", "0 PARSE_ERROR", "3 STALE", "2 STATIC"]);
+});
+
+test("references resolve, also in a rollout's value", async () => {
+  const { config } = connect();
+  for (const color of ["blue", "green"]) await must(config.put(`colors/${color}`, color));
+  await must(config.put("refs/color", { $ref: "keyhold:colors/blue" }));
+  const rule = { steps: [{ percent: 0 }], labels: { ring: "canary" } };
+  await must(config.rollouts.start("refs/color", { $ref: "keyhold:colors/green" }, rule));
+  const { flags } = await open("refs/");
+  expect(await flags.getStringValue("color", "")).toBe("blue");
+  expect(await flags.getStringValue("color", "", { ring: "canary" })).toBe("green");
+});
+
+test("a provider for a pattern throws", () => {
+  expect(() => new KeyholdProvider(connect(), { prefix: "flags/*" })).toThrow(
+    "ends with a separator",
+  );
 });
 
 test("a later layer overrides a flag, and its rollout selects by that layer's key", async () => {

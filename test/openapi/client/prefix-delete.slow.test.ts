@@ -48,8 +48,10 @@ test("a live copy sees the largest delete as one change, and a larger one delete
   const name = (i: number) => `wide/${i}`.padEnd(131, '"');
   for (let from = 0; from < 1_000; from += 50)
     await put(...Array.from({ length: 50 }, (_, i) => name(from + i)));
+  await put("wide/r");
+  expect(await codesOf("wide/")).toEqual(["too_large", "too_large"]);
+  await client.config.delete("wide/r");
   await put("wider");
-  expect(await codesOf("wide")).toEqual(["too_large", "too_large"]);
   const live = client.config.live("wide/");
   await live.ready();
   const sizes = [Object.keys(live.value).length];
@@ -60,10 +62,10 @@ test("a live copy sees the largest delete as one change, and a larger one delete
 });
 
 test("policies and guards apply, and a dry run predicts them", async () => {
-  await put("strict/a", "reviewed/a");
+  await put("strict/a", "team:reviewed/a");
   await client.config.policies.set("strict/", { preconditionRequired: true });
-  await client.config.policies.set("reviewed/", { approvalRequired: true });
-  expect(await codesOf("rev")).toEqual(["approval_required", "approval_required"]);
+  await client.config.policies.set("team:reviewed/", { approvalRequired: true });
+  expect(await codesOf("team:")).toEqual(["approval_required", "approval_required"]);
   expect(await codesOf("strict/")).toEqual(["precondition_required", "precondition_required"]);
   expect(await codesOf("strict/", { guard: { name: "free", fence: 1 } })).toEqual([
     "not_holder",
@@ -95,4 +97,25 @@ test("a missing or empty prefix and a misspelled dry run delete nothing", async 
       query,
     ).toBe(400);
   expect(await keysUnder("kept/")).toEqual(["kept/a"]);
+});
+
+test.for(["previews/4", "previews/*", "previews/cafe\u0301", "_"])(
+  "the prefix %s, which ends with no separator, is neither deleted nor rolled back",
+  async (prefix) => {
+    const { revision } = (await put("previews/4/url")).value;
+    await put("previews/42/url");
+    expect(await codesOf(prefix)).toEqual(["invalid_request", "invalid_request"]);
+    expect(await client.config.rollbackPrefix(prefix, { toRevision: revision })).toMatchObject({
+      error: { code: "invalid_request", detail: expect.stringContaining("separator") },
+    });
+    expect(await keysUnder("previews/")).toEqual(["previews/4/url", "previews/42/url"]);
+  },
+);
+
+test.for(["/", ":", ".", "-", "_"])("a prefix may end with %s", async (separator) => {
+  const prefix = `own4${separator}`;
+  const { revision } = (await put(`${prefix}a`, `own42${separator}a`)).value;
+  expect((await client.config.deletePrefix(prefix)).value.deleted).toBe(1);
+  expect((await client.config.rollbackPrefix(prefix, { toRevision: revision })).ok).toBe(true);
+  expect(await keysUnder(prefix)).toEqual([`${prefix}a`]);
 });

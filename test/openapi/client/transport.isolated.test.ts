@@ -378,7 +378,13 @@ describe("deadlines", () => {
     const result = clientOf([node as FakeNode]).config.get("k", { signal: caller.signal });
     await until("the attempt", () => node?.received.length === 1);
     caller.abort();
-    expect(await result).toEqual({ ok: false, error: { code: "aborted", detail: "aborted" } });
+    expect(await result).toEqual({
+      ok: false,
+      error: {
+        code: "aborted",
+        detail: "the client was shut down or closed, or the call's signal aborted",
+      },
+    });
   });
 
   test("closing the client aborts pending calls, and later ones at once", async () => {
@@ -491,7 +497,7 @@ describe("durations out of range", () => {
       );
       await expect(client.locks.acquire("k", { ttlMs: value })).rejects.toThrow(messages("ttlMs"));
       await expect(client.locks.acquire("k", { ttlMs: 15_000, waitMs: value })).rejects.toThrow(
-        messages("waitMs"),
+        Number.isNaN(value) ? "waitMs is NaN: it must be a number" : messages("waitMs"),
       );
     });
   }

@@ -11,29 +11,31 @@ beforeAll(async () => {
 afterAll(() => api.stop());
 
 function connect() {
-  const warnings: string[] = [];
-  const client = createClient({
-    endpoints: [api.url],
-    environment: { warn: (message) => warnings.push(message) },
-  });
+  const client = createClient(api.url);
   onTestFinished(client.close);
-  return { client, warnings };
+  return { client };
 }
 
-const names =
-  "ifRevision if_match If-None-Match expectedVersion revision modRevision version cas NX ttl ttlMs TTL_SECONDS";
+test("a call with an unknown option changes nothing", async () => {
+  const { config } = connect().client;
+  const { modRevision: toRevision } = await must(config.put("spared/old", 1));
+  await must(config.put("spared/new", 1));
+  const calls = {
+    preview: () => config.deletePrefix("spared/", { preview: true }),
+    excludes: () => config.rollbackPrefix("spared/", { toRevision, excludes: ["spared/new"] }),
+    gaurd: () => config.put("spared/new", 2, { gaurd: null }),
+    deletes: () => config.requests.propose([{ key: "spared/new", value: 1, deletes: true }]),
+  };
+  for (const [option, call] of Object.entries(calls))
+    await expect(call()).rejects.toThrow(`does not support the option "${option}"`);
+  expect((await must(config.list({ prefix: "spared/" }))).items).toMatchObject([
+    { version: 1 },
+    { version: 1 },
+  ]);
+});
 
-test.each(`${names} expiresIn EX lease fence dryRun prevValue`.split(" "))(
-  "a put with %s rejects and writes nothing",
-  async (name) => {
-    const { client } = connect();
-    await expect(client.config.put("never", 1, { [name]: 7 })).rejects.toThrow(`"${name}"`);
-    expect(await client.config.get("never")).toMatchObject({ error: { code: "key_not_found" } });
-  },
-);
-
-test("every method of the client reports an unknown condition in its options", async () => {
-  const { client, warnings } = connect();
+test("every method of the client throws for an unknown option", async () => {
+  const { client } = connect();
   client.close();
   const methods = (part: object, path: string): [string, (...args: unknown[]) => unknown][] =>
     Object.entries(part).flatMap(([name, one]) =>
@@ -49,6 +51,7 @@ test("every method of the client reports an unknown condition in its options", a
         .split(" ")
         .map((name) => [name, object]),
     ),
+    ...{ by: 1, ticket: 1, revision: 1 },
     transaction: { writes: [] },
   };
   const silent: string[] = [];
@@ -56,14 +59,14 @@ test("every method of the client reports an unknown condition in its options", a
     const { parameters } = name
       .split(".")
       .reduce((part, step) => Reflect.get(part, step), clientSignatures as { parameters?: object });
-    const options = { ifRevision: 7, ...(name === "config.diff" && { from: 1 }) };
+    const options = { mine: 7, ...(name === "config.diff" && { from: 1 }) };
     const token = name === "locks.resume" ? object : { principal: "p" };
     const args = Object.keys(parameters ?? {}).map(
       (one) => ({ ...samples, token, options })[one] ?? "a",
     );
     const thrown = await (async () => method(...args))().then(() => "", String);
-    const report = `${name} does not support the option "ifRevision"`;
-    if (![thrown, ...warnings].some((text) => text.includes(report))) silent.push(name);
+    const report = `${name} does not support the option "mine"`;
+    if (!thrown.includes(report)) silent.push(name);
   }
   expect(silent).toEqual(["close"]);
 });
@@ -83,33 +86,18 @@ test("a supported condition in the wrong shape or place rejects", async () => {
   for (const call of calls) await expect(call()).rejects.toThrow(TypeError);
 });
 
-test("harmless extra properties are ignored", async () => {
-  const { client, warnings } = connect();
-  const extra = {
-    traceId: "t",
-    iframe: true,
-    version: "2.1.0",
-    appVersion: 3,
-    throttle: 1,
-    ttlMs: undefined,
-  };
-  await must(client.config.put("harmless", 1, extra as object));
-  const entry = await must(client.config.get("harmless"));
-  await must(
-    client.config.transact({
-      writes: [{ ...entry, key: "copy", leaseId: undefined, comment: undefined } as never],
-    }),
-  );
-  expect(warnings).toEqual([]);
+test("an option that is undefined counts as left out, unless it is a condition", async () => {
+  const { config } = connect().client;
+  const options = { comment: undefined, signal: undefined, traceId: undefined };
+  expect(await config.put("harmless", 1, options as object)).toMatchObject({ ok: true });
 });
 
-test("a read and a release warn, and still run", async () => {
-  const { client, warnings } = connect();
-  const options = { ttlMs: 60_000, waitMs: 0, timeoutMs: 9_000 };
-  for (const _ of [1, 2])
-    expect(await client.config.get("none", options)).toMatchObject({
-      error: { code: "key_not_found" },
-    });
-  await must((await must(client.locks.acquire("shared-options", options))).release(options));
-  expect(warnings.map((text) => text.split(" ")[0])).toEqual(["config.get", "hold.release"]);
+test("the methods of a hold throw for an unknown option, and keep the lock", async () => {
+  const hold = await must(connect().client.locks.acquire("options", { ttlMs: 60_000 }));
+  for (const method of ["verify", "release"] as const)
+    await expect(async () => hold[method]({ waitMs: 0 })).rejects.toThrow(
+      `hold.${method} does not support the option "waitMs"`,
+    );
+  await must(hold.verify({ timeoutMs: 9_000 }));
+  await must(hold.release({ timeoutMs: 9_000 }));
 });

@@ -314,7 +314,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
       await expect(db.transaction(hold, pay("a"))).rejects.toThrow("expected a hold");
     await expect(db.transaction(holdOf(1, { fences: {} }), pay("a"))).rejects.toThrow("a Map");
     await expect(db.transaction(holdOf(1), pay("a"), { isolation: "; --" })).rejects.toThrow(
-      "isolation must be",
+      "isolation is a string: it must be one of",
     );
     for (const other of [{}, undefined])
       await expect(claimFence(holdOf(1), other)).rejects.toThrow("needs a pg client");

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { drizzle } from "drizzle-orm/node-postgres";
 import { Client, Query } from "pg";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
 import { claimFence, fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
 import { until } from "../../kit/until.ts";
@@ -157,9 +157,9 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       await drizzle(tx).execute(`INSERT INTO payments VALUES (${tx.escapeLiteral("a")})`);
       expect(tx.query).toHaveBeenCalledOnce();
       void pay("not awaited")(tx);
-      return { ok: false };
+      return "done";
     });
-    expect(done).toEqual({ ok: true, value: { ok: false } });
+    expect(done).toEqual({ ok: true, value: "done" });
     expect(await payments()).toEqual(["a", "not awaited"]);
     expect([pool.totalCount, pool.idleCount]).toEqual([1, 1]);
   });
@@ -329,14 +329,29 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     ).rejects.toThrow(/statement timeout$/);
   });
 
-  test("warns once of a misspelled option", async () => {
-    const { db } = await setUp();
-    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    for (const id of ["a", "b"])
-      await unwrap(db.transaction(holdOf(1), pay(id), { isolationLevel: "serializable", mine: 1 }));
-    expect(warn.mock.calls).toEqual([
-      [expect.stringContaining('"isolationLevel". Use "isolation"')],
-    ]);
+  test("throws for an unknown option before it begins", async () => {
+    const { db, payments } = await setUp();
+    await expect(
+      db.transaction(holdOf(1), pay("a"), { isolationLevel: "serializable" }),
+    ).rejects.toThrow('"isolationLevel". It supports isolation.');
+    expect(await payments()).toEqual([]);
+  });
+
+  test("rolls back if its function returns a failure, and commits if it returns a success", async () => {
+    const { db, payments, pool } = await setUp();
+    const returning = (id: string, result: object) =>
+      db.transaction(holdOf(1), (tx) => pay(id)(tx).then(() => result));
+    const error = { code: "out_of_range", detail: "sold out" };
+    expect(await returning("a", { ok: false, error })).toMatchObject({
+      error: { code: "work_failed", cause: error },
+    });
+    expect(await returning("b", { ok: true, value: { succeeded: false, unmet: 0 } })).toMatchObject(
+      {
+        error: { code: "work_failed" },
+      },
+    );
+    await unwrap(returning("c", { ok: true, value: 1 }));
+    expect(await payments()).toEqual(["c"]);
+    expect([pool.totalCount, pool.idleCount]).toEqual([1, 1]);
   });
 });

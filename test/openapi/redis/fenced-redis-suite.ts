@@ -141,9 +141,18 @@ export function fencedRedisSuite(
     });
   });
 
-  test("set rejects a condition or an expiry that it would ignore", async () => {
-    for (const options of [{ ttl: 5 }, { ttlMs: 5, ifAbsent: true }])
-      await expect(fencedRedis(redis).set(first, "key", 1, options)).rejects.toThrow(TypeError);
+  test("an unknown option, and a value that Redis would not store as it is, throw", async () => {
+    const guarded = fencedRedis(redis);
+    expect(() => fencedRedis(redis, { fenceKeys: String })).toThrow('option "fenceKeys"');
+    for (const call of [
+      () => guarded.set(first, "key", 1, { ttlMs: 5, ifAbsent: true }),
+      () => guarded.claim(first, { adopt: true }),
+      () => guarded.set(first, "key", { left: 1 }),
+      () => guarded.set(first, "key", undefined),
+      () => guarded.hset(first, "key", { left: Number.NaN }),
+      () => guarded.hset(first, "key", new Map([["left", 1]])),
+    ])
+      await expect(call()).rejects.toThrow(TypeError);
     expect(await redis.dbsize()).toBe(0);
   });
 

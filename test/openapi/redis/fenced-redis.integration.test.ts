@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { Redis } from "ioredis";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
 import { fencedRedis } from "../../../openapi/redis/fenced-redis.ts";
 import { freePorts } from "../../kit/ports.ts";
@@ -74,26 +74,18 @@ describe.skipIf(!hasRedisServer)("with a server of its own,", () => {
     expect(await redis.hlen("keyhold:fence:stock/17")).toBe(5);
   });
 
-  test("a broken hold writes nothing, while a shared one and a misspelled option only warn", async () => {
+  test("a shared hold and a broken one write nothing", async () => {
     const { redis, guarded } = await setUp();
     const { cluster, client } = await startKeyhold();
-    const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const hold = await unwrap(client.locks.acquire("a", { ttlMs: 60_000, limit: 2 }));
-    await unwrap(fencedRedis(redis, { fenceKeys: String }).set(hold, "key", "held"));
-    await unwrap(guarded.claim(hold, { adoptStores: true }));
-    await unwrap(guarded.set(hold, "key", "held", { tlMs: 5 }));
+    const shared = await unwrap(client.locks.acquire("b", { ttlMs: 60_000, limit: 2 }));
+    const hold = await unwrap(client.locks.acquire("a", { ttlMs: 60_000 }));
+    await unwrap(guarded.set(hold, "key", "held"));
+    await expect(guarded.set(shared, "key", "shared")).rejects.toThrow("shared lock");
     await cluster.breakLock("a");
     expect(await guarded.set(hold, "key", "lost")).toMatchObject(
       failure("stale_fence", { seen: hold.fence }),
     );
     expect(await redis.get("key")).toBe("held");
-    expect(warn.mock.calls.flat()).toEqual([
-      expect.stringContaining('Use "fenceKey"'),
-      expect.stringContaining("shared lock"),
-      expect.stringContaining('Use "adoptStore"'),
-      expect.stringContaining('Use "ttlMs"'),
-    ]);
   });
 
   test("a script keeps the flags of its #!lua line, and Redis its error codes", async () => {

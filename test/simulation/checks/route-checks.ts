@@ -271,14 +271,30 @@ function arrivalClaims(
   { at, before, after }: Truth,
 ): Claims {
   const count = (revision: unknown) => Number(at(barrier.key, revision).value);
-  const place = count(String(body["ticket"]).split(".")[1]);
-  const goal = Number(body["round"]) * barrier.parties;
+  const arrivedAt = Number(String(body["ticket"]).split(".")[1]);
+  const place = count(arrivedAt);
+  /** A round ends at its goal, or starts again because a party has left. */
+  const endOf = (from: number, until: number): "passed" | "voided" | undefined => {
+    const own = count(from);
+    const ownGoal = Math.ceil(own / barrier.parties) * barrier.parties;
+    for (let revision = from; revision <= until; revision++) {
+      if (count(revision) >= ownGoal) return "passed";
+      if (count(revision) < own) return "voided";
+    }
+    return undefined;
+  };
   // Without a leader, the first response may be "not yet": the arrival is already written, so it
-  // must not fail.
+  // must not fail. That also holds for an arrival that replaces a void one.
+  const isNew = ticket !== body["ticket"];
   const isRight =
-    body["passed"] === true ? count(after) >= goal : ticket === undefined || count(before) < goal;
+    body["passed"] === true
+      ? endOf(arrivedAt, after) === "passed"
+      : isNew || endOf(arrivedAt, before) !== "passed";
   return {
-    ticket: [body["ticket"], ticket ?? body["ticket"]],
+    ticket: [
+      ticket === undefined || !isNew || endOf(Number(ticket.split(".")[1]), after) === "voided",
+      true,
+    ],
     round: [body["round"], Math.ceil(place / barrier.parties)],
     passed: [isRight, true],
   };

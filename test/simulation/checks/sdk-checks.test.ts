@@ -38,7 +38,7 @@ function fact(revision: number, committedAtMs: number, changes: readonly Change[
 
 /** An entry in which the program `s0.1` ran a command. */
 function ran(revision: number, body: object, isApplied = true): CommittedFact {
-  const request = { id: `s0.1-${revision}`, executed: true };
+  const request = { id: `s0.1-${revision}`, executed: true, outcome: "ok 0" };
   const batches = isApplied ? [{ revision, changes: [] }] : [];
   return { ...fact(revision, revision, []), batches, request, command: { body, isApplied } };
 }
@@ -307,6 +307,16 @@ describe("an acquire that failed", () => {
   test("as not written is granted only if it was queued", () => {
     expect(checksOf([grant, release], { code: "unreachable" })).toEqual(untrue);
     expect(checksOf([queued, grant, release], { code: "unreachable" })).toEqual([]);
+  });
+  test("need not release a grant that follows the response that its request is unknown", () => {
+    const unknown = { code: "outcome_unknown", outcome: "unknown" } as const;
+    const late = { ...ran(5, { kind: "lockAcquire", owner: "w" }), batches: grant.batches };
+    const recall = (id: string) => ({
+      ...fact(4, 1000, []),
+      request: { id, executed: false, outcome: "requestForgotten 0" },
+    });
+    expect(checksOf([recall("s0.1-5"), late], unknown)).toEqual([]);
+    expect(checksOf([recall("s0.1-4"), late], unknown)).toEqual(abandoned);
   });
   test("releases its grant, unless its client was stopped", () => {
     const unknown = { code: "outcome_unknown", outcome: "unknown" } as const;

@@ -76,7 +76,8 @@ async function requestChanges(harness: SdkHarness): Promise<void> {
     requests.reject,
     requests.withdraw,
   ]);
-  const decided = await mutate(harness, `decide ${folder}`, decide(request.value, { seen }));
+  const options = decide === requests.approve ? { seen } : {};
+  const decided = await mutate(harness, `decide ${folder}`, decide(request.value, options));
   if (!decided.ok) return;
   world.sdk.administered.requestsDecided++;
   const record = await track(harness, `record ${prefix}`, requests.get(id));

@@ -3,6 +3,7 @@
  * order of its writes to the test. Each burst has keys of its own.
  */
 import type { Hold } from "../../../openapi/client/index.ts";
+import { defined } from "../../../openapi/client/options.ts";
 import type { SdkHarness } from "./sdk-harness.ts";
 
 type Burst = {
@@ -52,7 +53,7 @@ function put({ harness, prefix, hold: guard }: Burst, name: string) {
   const [key, comment] = [prefix + name, harness.nextMark()];
   const value = harness.random.chance(0.2) ? Buffer.from("1") : 1;
   const tie = harness.random.chance(0.2) ? { leaseId: guard?.leaseId } : { guard };
-  const options = { comment, contentType: "application/json", ...tie };
+  const options = { comment, contentType: "application/json", ...defined(tie) };
   return harness.write(
     { mark: `put ${key} ${comment}`, order: { keys: [key], guard: guard?.fence } },
     (limits) => harness.client.config.put(key, value, { ...limits, ...options }),
@@ -66,7 +67,7 @@ function add({ harness, prefix, hold: guard }: Burst) {
   const order = { keys: [key], isAddition: true, guard: guard?.fence };
   return harness.write(
     { mark: `add ${key} ${comment}`, order },
-    (limits) => harness.client.config.add(key, 1, { ...limits, comment, guard }),
+    (limits) => harness.client.config.add(key, 1, { ...limits, comment, ...defined({ guard }) }),
     ({ modRevision }) => modRevision,
   );
 }
@@ -79,7 +80,7 @@ function remove(burst: Burst, name: string) {
   const mark = `delete ${key} by ${harness.program.name}`;
   return harness.write(
     { mark, order: { keys: [key], guard: guard?.fence } },
-    (limits) => harness.client.config.delete(key, { ...limits, guard }),
+    (limits) => harness.client.config.delete(key, { ...limits, ...defined({ guard }) }),
     ({ revision }) => revision,
   );
 }
@@ -91,7 +92,11 @@ function patch({ harness, prefix, revision, hold: guard }: Burst) {
   return harness.write(
     { mark: `put ${key} ${comment}`, order },
     (limits) =>
-      harness.client.config.patch(key, { comment }, { ...limits, comment, expect, guard }),
+      harness.client.config.patch(
+        key,
+        { comment },
+        { ...limits, comment, ...defined({ expect, guard }) },
+      ),
     ({ modRevision }) => modRevision,
   );
 }
@@ -104,7 +109,8 @@ function transact({ harness, prefix, hold }: Burst, name: string) {
     hold !== undefined && harness.random.chance(0.3) ? [undefined, [{ lock: hold }]] : [hold, []];
   return harness.write(
     { mark: `transact ${keys[0]} ${comment}`, order: { keys, guard: hold?.fence } },
-    (limits) => harness.client.config.transact({ conditions, writes }, { ...limits, guard }),
+    (limits) =>
+      harness.client.config.transact({ conditions, writes }, { ...limits, ...defined({ guard }) }),
     ({ revision }) => revision,
   );
 }
@@ -120,7 +126,7 @@ function otherwise({ harness, prefix, hold: guard }: Burst, name: string) {
   } as const;
   return harness.write(
     { mark: `transact ${absent} ${comment}`, order: { keys: [key], guard: guard?.fence } },
-    (limits) => harness.client.config.transact(transaction, { ...limits, guard }),
+    (limits) => harness.client.config.transact(transaction, { ...limits, ...defined({ guard }) }),
   );
 }
 
@@ -130,7 +136,7 @@ function deletePrefix(burst: Burst, name: string) {
   deleted.add(prefix);
   return harness.write(
     { mark: `deletePrefix ${prefix}`, order: { prefix, guard: guard?.fence } },
-    (limits) => harness.client.config.deletePrefix(prefix, { ...limits, guard }),
+    (limits) => harness.client.config.deletePrefix(prefix, { ...limits, ...defined({ guard }) }),
     ({ deleted, revision }) => (deleted > 0 ? revision : null),
   );
 }

@@ -8,8 +8,7 @@ import type { RunningCopy, SdkHarness } from "./sdk-harness.ts";
 export type KeptCopy = { readonly shown: SdkCopy; text: string | null };
 
 export function newKeptCopy(machine: number): KeptCopy {
-  // Half of the machines copy all keys, and half a prefix.
-  return { shown: { machine, prefix: machine % 2 === 0 ? "k" : "", states: [] }, text: null };
+  return { shown: { machine, prefix: "", states: [] }, text: null };
 }
 
 const pickyPrefix = "witness/";
@@ -43,7 +42,8 @@ export function copyOn(harness: SdkHarness, kept: KeptCopy): LiveConfig<AnyValue
   };
   const live = harness.client.config.live(kept.shown.prefix, { cache });
   const copies = [running(kept.shown.prefix, live)];
-  if (kept.shown.prefix !== "")
+  // Half of the machines also follow one prefix, with a schema.
+  if (kept.shown.machine % 2 === 0)
     copies.push(running(pickyPrefix, harness.client.config.live(pickyPrefix, { schema })));
   harness.world.liveCopies.set(harness.program.name, copies);
   live.onChange(({ value, revision, storeId, differences }) => {
@@ -55,10 +55,7 @@ export function copyOn(harness: SdkHarness, kept: KeptCopy): LiveConfig<AnyValue
   return live;
 }
 
-/**
- * Lists the clients, and records what the programs of the current ones see. Each filter selects one
- * live config of a client.
- */
+/** Lists the clients, and records what the current ones see in each live config under the filter. */
 export async function listClients(harness: SdkHarness): Promise<void> {
   const { sdk, liveCopies } = harness.world;
   const filter = harness.random.pick(["k", pickyPrefix]);
@@ -70,13 +67,13 @@ export async function listClients(harness: SdkHarness): Promise<void> {
   const { items, storeId, revision: listedAt } = page.value;
   for (const { id: program, state } of items) {
     sdk.listed[state] += 1;
-    const copy = liveCopies.get(program)?.find(({ prefix }) => filter.startsWith(prefix));
-    if (state !== "current" || copy === undefined) continue;
-    const { prefix, live } = copy;
-    const rejected = live.status.rejected.map(({ name }) => name);
-    // The program has reached another store since, which may be empty.
-    if ((copy.storeId ?? storeId) !== storeId || rejected.includes(prefix)) continue;
-    const seen = { storeId, revision: live.revision ?? 0, value: live.value ?? {}, rejected };
-    sdk.currentCopies.push({ ...seen, program, prefix, listedAt });
+    if (state !== "current") continue;
+    for (const { prefix, live, storeId: ofCopy = storeId } of liveCopies.get(program) ?? []) {
+      const rejected = live.status.rejected.map(({ name }) => name);
+      // The program has reached another store since, which may be empty.
+      if (!filter.startsWith(prefix) || ofCopy !== storeId || rejected.includes(prefix)) continue;
+      const seen = { storeId, revision: live.revision ?? 0, value: live.value ?? {}, rejected };
+      sdk.currentCopies.push({ ...seen, program, prefix, listedAt });
+    }
   }
 }

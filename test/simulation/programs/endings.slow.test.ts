@@ -30,7 +30,7 @@ describe.each([
     // Each put waits for a patch's result, so an end that does not wait comes before the last.
     const work = (hold: Hold) => {
       for (let i = 0; i < 10; i++) {
-        void client.config.patch("k", i);
+        void client.config.patch("k", { i });
         writes.push(client.config.put("k", i, tieTo(hold)));
       }
     };

@@ -31,12 +31,9 @@ function signaturesIn(group, prefix = "") {
 const signatures = new Map(signaturesIn(clientSignatures));
 const methodOf = (sample: string) => sample.split(" ")[0];
 const methodsOf = (table: object) => [...new Set(Object.keys(table).map(methodOf))].sort();
-/** A signature says what it expects only of the options that it has. */
+/** A signature lists its options when it finds an unknown one. */
 const takes = (method: string, option: string): boolean =>
-  signatures
-    .get(method)
-    .parameters.options?.check({ [option]: true })
-    .some(({ path }) => path === `.${option}`);
+  signatures.get(method).parameters.options?.checkInside({ unknown: true }).known.includes(option);
 
 test("every method that writes or gives a hold has a sample in clients/sdk-samples.ts", () => {
   const methods = [...signatures.keys()].sort();

@@ -104,6 +104,7 @@ test("an approval stops unless the newest change of every key has been seen", as
 
 test("the proposer brings a request up to date with the command that show prints", async () => {
   const key = "p/fresh/a\u200b";
+  await put(key, 1);
   const id = await propose("ann", `${key} 2`);
   await put(key, 1);
   const refresh = commandIn(await outputOf("ann", `request show ${id}`), "refresh");
@@ -225,7 +226,7 @@ test("a proposed rollback leaves out excluded, purged and pending keys, and is n
   unwrap(await client.config.policies.set("p/back/", { approvalRequired: true }));
   const other = await propose("cy", "p/back/b 3");
   const line = `rollback p/back/ --to ${good} --exclude p/back/kept/`;
-  expect((await run("bob", `${line} --skip-unavailable`)).stderr).toContain("add --propose");
+  expect((await run("bob", `${line} --skip-unavailable --yes`)).stderr).toContain("add --propose");
   expect(await run("bob", `${line} --propose --dry-run -o raw`)).toMatchObject({
     status: 12,
     stdout: "p/back/a\np/back/new\n",
@@ -254,7 +255,7 @@ test("a proposed rollback leaves out excluded, purged and pending keys, and is n
 
 test("a rollback stops at a purged key, and prints the command that rolls back the others", async () => {
   const good = await release("p/rest/");
-  const stopped = await run("bob", `rollback p/rest/ --to ${good} --exclude p/rest/b`);
+  const stopped = await run("bob", `rollback p/rest/ --to ${good} --exclude p/rest/b --yes`);
   expect(stopped.status).toBe(3);
   expect(stopped.stderr).toContain('"p/rest/purged": its earlier value was purged');
   expect(await valuesUnder("p/rest/")).toMatchObject({ a: 2 });
@@ -398,14 +399,17 @@ test("a merge keeps the hotfix and the rest of the request, which lists then no 
   expect(await valuesUnder("p/merge/")).toEqual({ pool: { size: 40, host: "db-2" } });
 });
 
-test("a merge stops at a conflict, and a plain refresh does not hide the override", async () => {
+test("a refresh stops at a conflict, and an amendment does not hide the override", async () => {
   const id = await overtaken("p/clash/", '{"size":40,"host":"db-3"}');
-  const refresh = commandIn(await outputOf("ann", `request show ${id}`), "refresh");
-  expect(await run("ann", `${refresh} --merge`)).toMatchObject({
-    status: 4,
-    stderr: expect.stringMatching(/\.host +"db-1" +"db-2" +"db-3" +conflict/),
-  });
-  await outputOf("ann", refresh);
+  const shown = await outputOf("ann", `request show ${id}`);
+  expect(shown).not.toContain("request refresh");
+  const refresh = commandIn(shown, "approve").replace("approve", "refresh");
+  for (const line of [refresh, `${refresh} --merge`])
+    expect(await run("ann", line)).toMatchObject({
+      status: 4,
+      stderr: expect.stringMatching(/\.host +"db-1" +"db-2" +"db-3" +conflict/),
+    });
+  await propose("ann", `--amend ${id} p/clash/pool {"size":40,"host":"db-3"}`);
   expect(await outputOf("bob", `request show ${id}`)).toContain(
     'emergency override: admin wrote p/clash/pool with the reason "INC-42"',
   );

@@ -155,17 +155,17 @@ test("an unusable token file is named as the cause", async () => {
   }
 });
 
-test("render resolves references only on request, and rejects a broken one", async () => {
+test("render resolves references unless it is told not to, and rejects a broken one", async () => {
   const file = join(directory, "template");
   writeFileSync(file, "{{ web/db }}");
   await must(client.config.put("web/db", { $ref: "keyhold:hosts/db" }));
-  expect(await keyhold("render", file, "--resolve")).toMatchObject({
+  expect(await keyhold("render", file)).toMatchObject({
     status: 4,
     stderr: expect.stringContaining("hosts/db"),
   });
   await must(client.config.put("hosts/db", "db1"));
   expect(await keyhold("render", file, "--resolve")).toMatchObject({ status: 0, stdout: "db1" });
-  expect((await keyhold("render", file)).stdout).toContain("$ref");
+  expect((await keyhold("render", file, "--no-resolve")).stdout).toContain("$ref");
 });
 
 test("the history of a prefix includes deletions, and a rollback to a time undoes them", async () => {
@@ -183,7 +183,15 @@ test("the history of a prefix includes deletions, and a rollback to a time undoe
     (await keyhold("history", "past/", "--since", good, "-o", "json")).stdout,
   );
   expect(recent).toEqual(changes.slice(0, 2));
-  expect(await keyhold("rollback", "past/", "--to", good)).toMatchObject({ status: 0 });
+  expect(await keyhold("rollback", "past/", "--to", good)).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/would delete 1 key that did not exist .* pass --yes/),
+  });
+  expect(await keyhold("rollback", "past/", "--to", good, "--dry-run")).toMatchObject({
+    status: 0,
+  });
+  expect(await valuesUnder("past/")).toEqual({ "past/b": 1, "past/c": 1 });
+  expect(await keyhold("rollback", "past/", "--to", good, "--yes")).toMatchObject({ status: 0 });
   expect(await valuesUnder("past/")).toEqual({ "past/a": 1, "past/b": 1 });
 });
 
@@ -233,7 +241,7 @@ test("a rollback to a time ignores the lost versions of a key created later, and
     status: 3,
     stderr: expect.stringContaining('"mixed/busy"'),
   });
-  expect(await keyhold("rollback", "mixed/", "--to", known)).toMatchObject({ status: 0 });
+  expect(await keyhold("rollback", "mixed/", "--to", known, "-y")).toMatchObject({ status: 0 });
   expect(await valuesUnder("mixed/")).toEqual({ "mixed/pool": 1 });
 });
 
@@ -285,19 +293,96 @@ function fileWith(name: string, text: string) {
   return join(directory, name);
 }
 
-test("a prefix without a separator gets a warning, and is never pruned", async () => {
+test("a prefix without a separator is neither written to nor deleted", async () => {
   const file = fileWith("shop.yaml", "port: 1");
   await must(client.config.put("shopping/cart", 1));
-  expect(await keyhold("apply", file, "--prefix", "shop", "--prune")).toMatchObject({
-    status: 2,
-    stdout: "",
+  for (const [cause, name, ...args] of [
+    ["keys such as shopport", "import", file, "--prefix", "shop"],
+    ["keys such as shopport", "apply", file, "--prefix", "shop"],
+    ["other prefixes", "apply", fileWith("slash.yaml", "/port: 1"), "--prefix", "shop", "--prune"],
+    ["other prefixes", "apply", file, "--prefix", "_", "--prune"],
+    ["other prefixes", "del", "--prefix", "shop"],
+    ["other prefixes", "del", "--prefix", "shop", "--propose"],
+  ])
+    expect(await keyhold(name, ...args)).toEqual({
+      status: 2,
+      stdout: "",
+      stderr: expect.stringContaining(cause),
+    });
+  expect(await valuesUnder("shop")).toEqual({ "shopping/cart": 1 });
+  for (const prefix of ["shop.", "shop_"]) {
+    expect((await keyhold("apply", file, "--prefix", prefix, "--prune")).status).toBe(0);
+    expect((await keyhold("del", "--prefix", prefix, "--yes")).stdout).toContain("1 key under");
+  }
+});
+
+test("another store's export creates keys, but overwrites or prunes them only with --force", async () => {
+  const heading = "store: earlier\nrevision: 999999\nprefix: back/\nformat: 2\n";
+  const file = fileWith("back.yaml", `${heading}config: {back/a: 1, back/b: 1}`);
+  await must(client.config.put("back/a", 1));
+  expect((await keyhold("apply", file)).status).toBe(0);
+  const conflict = (key: string) => ({ status: 4, stderr: expect.stringContaining(`: ${key}.`) });
+  await must(client.config.put("back/new", "hotfix"));
+  expect(await keyhold("apply", file, "--prune")).toMatchObject(conflict("back/new"));
+  await must(client.config.put("back/a", "hotfix"));
+  expect(await keyhold("apply", file)).toMatchObject(conflict("back/a"));
+  expect(await valuesUnder("back/")).toEqual({
+    "back/a": "hotfix",
+    "back/b": 1,
+    "back/new": "hotfix",
   });
-  expect((await must(client.config.get("shopping/cart"))).value).toBe(1);
-  expect((await keyhold("import", file, "--prefix", "shop", "-n")).stderr).toContain(
-    "keys such as shopport",
+  expect((await keyhold("apply", file, "--prune", "--force")).status).toBe(0);
+  expect(await valuesUnder("back/")).toEqual({ "back/a": 1, "back/b": 1 });
+});
+
+test("an argument that would be altered is not written, and its explicit forms are", async () => {
+  await must(client.config.put("meant/a", { old: 1 }));
+  for (const [name, ...args] of [
+    ["put", "meant/a", "1234e56"],
+    ["put", "meant/a", "K\uFFFDln", "--string"],
+    ["patch", "meant/a", '"{}"'],
+    ["patch", "meant/a", '{"city":"K\uFFFDln"}'],
+    ["rollout", "start", "meant/a", "1.10", "--steps", "100"],
+  ])
+    expect((await keyhold(name, ...args)).status, args.join(" ")).toBe(2);
+  await expect(keyhold("txn", "--put", "meant/a=1.10")).rejects.toThrow("may be text or a number");
+  expect(await valuesUnder("meant/")).toEqual({ "meant/a": { old: 1 } });
+
+  await keyhold("put", "meant/a", "1234e56", "--string");
+  await keyhold("put", "meant/b", "1.10", "--type", "application/json");
+  await keyhold("txn", "--if-value", "meant/b=1.10", "--put", 'meant/c="1.10"');
+  expect(await valuesUnder("meant/")).toEqual({
+    "meant/a": "1234e56",
+    "meant/b": 1.1,
+    "meant/c": "1.10",
+  });
+});
+
+test("a dry run checks a new schema against the values that the file leaves unchanged", async () => {
+  const keys = Array.from({ length: 40 }, (_, n) => `typed/${n}`);
+  await must(client.config.transact({ writes: keys.map((key) => ({ key, value: 1 })) }));
+  const values = Object.fromEntries(keys.map((key) => [key, "text"]));
+  const file = fileWith(
+    "typed.json",
+    JSON.stringify({ "_schemas/typed/": { type: "string" }, ...values }),
   );
-  const separated = await keyhold("apply", file, "--prefix", "shop.", "--prune");
-  expect(separated).toMatchObject({ status: 0, stderr: expect.not.stringContaining("Warning") });
+  expect((await keyhold("apply", file, "--dry-run")).status).toBe(0);
+  await must(client.config.put("typed/last", 1));
+  expect(await keyhold("apply", file, "--dry-run")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("typed/last"),
+  });
+});
+
+test("context use fails if KEYHOLD_CONTEXT would overrule it", async () => {
+  const context = (variable: string, ...args: string[]) => {
+    vi.stubEnv("XDG_CONFIG_HOME", join(directory, "contexts"));
+    vi.stubEnv("KEYHOLD_CONTEXT", variable);
+    return keyhold("context", ...args);
+  };
+  await context("", "set", "staging", "http://127.0.0.1:1");
+  expect((await context("prod", "use", "staging")).status).toBe(2);
+  expect((await context("staging", "use", "staging")).status).toBe(0);
 });
 
 test("an export has the same values in YAML 1.1 and 1.2", async () => {
@@ -308,27 +393,12 @@ test("an export has the same values in YAML 1.1 and 1.2", async () => {
     expect(parse(stdout, { version })).toEqual({ a: value });
 });
 
-test("schema set warns about rules that are not enforced", async () => {
-  const properties = {
-    a: { $ref: "#/definitions/n", maximum: 5, description: "a count" },
-    b: { items: { format: "emial" } },
-    c: { format: "cuid", pattern: "^c" },
-    d: { format: "email" },
-  };
-  const warnings = async ($schema: string) => {
-    const file = fileWith(
-      "lax.json",
-      JSON.stringify({ $schema, properties, definitions: { n: { type: "integer" } } }),
-    );
-    const { status, stderr } = await keyhold("schema", "set", "lax/", file);
-    expect(status).toBe(0);
-    return stderr.match(/(?<=has |unknown format )"\w+"/g);
-  };
-  expect(await warnings("http://json-schema.org/draft-07/schema#")).toEqual([
-    '"maximum"',
-    '"emial"',
-  ]);
-  expect(await warnings("https://json-schema.org/draft/2020-12/schema")).toEqual(['"emial"']);
+test("schema set rejects a rule that would not be enforced", async () => {
+  const file = fileWith("lax.json", JSON.stringify({ items: { format: "emial" } }));
+  const { status, stderr } = await keyhold("schema", "set", "lax/", file);
+  expect(status).not.toBe(0);
+  expect(stderr).toContain('the format "emial" is unknown');
+  expect((await client.config.schemas.get("lax/")).error.code).toBe("key_not_found");
 });
 
 test("get of a missing key names ls only if the key looks like a prefix", async () => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
-import { endAll, keyhold as run } from "./command.ts";
+import { endAll, Running, keyhold as run } from "./command.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -51,13 +51,52 @@ test("a program holds several locks, and its guard is invalid after it exits", a
   expect((await keyhold(`del guarded --if-held ${hold}`)).stderr).toContain("not_holder");
 });
 
-test("a barrier wait that timed out can be resumed", async () => {
-  const [resume] =
-    /--resume \S+/.exec((await keyhold("barrier gate --parties 2 --wait 0s")).stderr) ?? [];
-  const both = [`barrier gate --parties 2 ${resume}`, "barrier gate --parties 2"].map((line) =>
-    outputOf(line),
+test("a party that has timed out does not pass alone when it comes again", async () => {
+  const line = "barrier gate --parties 2";
+  const timedOut = { status: 4, stderr: expect.stringContaining("Fewer than 2 parties") };
+  const count = () => outputOf("get gate -o raw");
+  expect(await keyhold(`${line} --wait 0s`)).toMatchObject(timedOut);
+  expect(await keyhold(`${line} --wait 0s`)).toMatchObject(timedOut);
+  expect(await count()).toBe("0");
+
+  const both = await Promise.all([outputOf(line), outputOf(line)]);
+  expect(both.toSorted()).toEqual(["passed gate as 1 of 2", "passed gate as 2 of 2"]);
+});
+
+test("a party that is killed while it waits no longer counts", async () => {
+  const env = { KEYHOLD_ENDPOINTS: cluster.endpoints.join() };
+  const watches = async () => {
+    const metrics = await (await fetch(`${cluster.endpoints[0]}/metrics`)).text();
+    return Number(/^keyhold_watches (\d+)$/m.exec(metrics)?.[1]);
+  };
+  const [before, soon] = [await watches(), { timeout: 30_000 }];
+  const party = new Running(["barrier", "killed", "--parties", "2"], { env });
+  await expect.poll(() => outputOf("get killed -o raw"), soon).toBe("1");
+  // Its long poll is a watch.
+  await expect.poll(watches, soon).toBeGreaterThan(before);
+  party.child.kill("SIGKILL");
+  await expect.poll(() => outputOf("get killed -o raw"), soon).toBe("0");
+});
+
+test.each([
+  "lock run heir",
+  "elect run heir",
+  "group join heirs h1",
+  "job once heir --tick 1",
+  "env heir/",
+])("the program of `%s` uses the cluster that a flag has chosen", async (line) => {
+  await outputOf("put heir/NAME chosen");
+  const program = [process.execPath, keyholdMain, "get", "heir/NAME", "-o", "raw"];
+  const args = [...line.split(" "), "--endpoints", cluster.endpoints.join(), "--", ...program];
+  const ended = await run(args, { env: { KEYHOLD_ENDPOINTS: "http://127.0.0.1:1" } });
+  expect([ended.status, ended.stdout.trim()]).toEqual([0, "chosen"]);
+});
+
+test("a wait that times out names the lock that is held, and its holder", async () => {
+  const script = "! keyhold lock run busy/a --also busy/b --wait 100ms -- true 2>&1";
+  expect(await outputOf("lock run busy/b --owner ann", script)).toMatch(
+    /"busy\/b" is held by ann with fence \d+/,
   );
-  expect(await Promise.all(both)).toEqual(["passed gate as 1 of 2", "passed gate as 2 of 2"]);
 });
 
 test("values are rolled out, approved, compared and rolled back, until the history is compacted", async () => {
@@ -69,7 +108,7 @@ test("values are rolled out, approved, compared and rolled back, until the histo
   const latest = await outputOf("put app/new 3 -o raw");
   expect(await outputOf(`history app/size --diff ${before}`)).toMatch(/\(all\) +1 +2/);
   expect((await keyhold(`rollback app/size --to ${before}`)).stderr).toContain("For a single key");
-  expect(await outputOf(`rollback app/ --to ${before}`)).toMatch(
+  expect(await outputOf(`rollback app/ --to ${before} --yes`)).toMatch(
     /app\/size +restored\napp\/new +deleted/,
   );
   await outputOf(`compact ${latest}`);

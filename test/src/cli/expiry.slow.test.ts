@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, unwrap } from "../../../openapi/client/index.ts";
@@ -59,13 +59,14 @@ test.runIf(isFullSize).each([
   }
 });
 
-test.each(["node", "client"])("certs %s warns only if its CA has expired", async (kind) => {
+test.each(["node", "client"])("certs %s fails only if its CA has expired", async (kind) => {
   for (const validity of [valid, expired]) {
     const directory = temporaryDirectory();
     const { cert, key } = await createAuthority("old", validity);
     writeFileSync(join(directory, "ca.crt"), cert);
     writeFileSync(join(directory, "ca.key"), key);
     const { stderr } = await runInProcess([], "certs", [kind, "a", "--dir", directory]);
+    expect(existsSync(join(directory, `${kind}-a.crt`))).toBe(validity === valid);
     expect(stderr).toMatch(validity === valid ? /^$/ : /ca\.crt expired on/);
   }
 });

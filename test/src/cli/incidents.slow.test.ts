@@ -152,7 +152,7 @@ test.each(writes.filter(({ values }) => values === null))(
 
 test.each([
   ["txn --put prod/x=1 --if-absent prod/y", "one condition on each key that it changes"],
-  ["del --prefix pro", "read permission on all of it"],
+  ["del --prefix pro-", "read permission on all of it"],
   ["del prod/missing", "key_not_found"],
   ["history prod/x", "requires --restore"],
 ])("%s --propose fails instead of proposing something else", async (line, message) => {

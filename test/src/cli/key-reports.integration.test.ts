@@ -57,19 +57,53 @@ test("env is behind while it waits for the keys to settle", async () => {
 });
 
 test.each(["none", "SIGHUP"])(
-  "env with --on-change %s is unknown, because the variables stay",
+  "env with --on-change %s is behind while its program has other variables than the keys give",
   async (action) => {
     const { put, run, settled } = site(`${action}/`);
     await put("port", 1);
-    run("env", `${action}/`, "--on-change", action, "--", ...printPort);
-    expect((await settled()).state).toBe("unknown");
+    const program = [
+      "sh",
+      "-c",
+      'trap "echo signalled" HUP; echo started; while :; do sleep 1; done',
+    ];
+    const env = run(
+      "env",
+      `${action}/`,
+      "--on-change",
+      action,
+      "--settle",
+      "1ms",
+      "--",
+      ...program,
+    );
+    expect((await settled()).state).toBe("current");
+    await until(() => env.stdout.includes("started"));
+    await put("port", 2);
+    if (action === "SIGHUP") await until(() => env.stdout.includes("signalled"));
+    expect((await run("clients", `${action}/`, "--wait", "1s").ended()).status).toBe(124);
+    await put("port", 1);
+    expect((await settled()).state).toBe("current");
   },
 );
+
+test("env keeps its program when its keys are moved away, and starts none without keys", async () => {
+  const { put, run, settled } = site("moved/");
+  await put("port", 1);
+  const env = run("env", "moved/", "--", ...printPort);
+  await until(() => env.stdout === "1\n");
+  expect((await run("mv", "moved/", "elsewhere/").ended()).status).toBe(0);
+  expect((await settled()).rejected).toEqual([{ key: "moved/port", fallback: "last_valid" }]);
+  expect([env.stdout, env.hasEnded]).toEqual(["1\n", false]);
+  expect(await run("env", "moved/", "--", "echo", "started").ended()).toMatchObject({
+    status: 3,
+    stdout: "",
+  });
+});
 
 test("env rejects a broken reference until it is fixed", async () => {
   const { put, run, settled } = site("ref/");
   await put("port", 1);
-  run("env", "ref/", "--resolve", "--", ...printPort);
+  run("env", "ref/", "--", ...printPort);
   await settled();
   await put("port", { $ref: "keyhold:ref/other" });
   expect(await settled()).toMatchObject({
@@ -103,28 +137,38 @@ test("render rejects a change until its file is written and reloaded", async () 
   expect([(await settled()).state, readFileSync(out, "utf8")]).toEqual(["current", "3"]);
 });
 
-test("render is unknown while its file has a text that it has not reloaded", async () => {
+test("render reloads at its start, and for a change that its file already has", async () => {
   const { put, run, settled } = site("found/");
   const [template, out] = ["t", "out"].map((name) => join(temporaryDirectory(), name));
   writeFileSync(template, "{{ found/port }}");
   // As an earlier run leaves it, whether its reload command has succeeded or not.
   writeFileSync(out, "1");
   await put("port", 1);
-  run("render", template, "-o", out, "--", "true");
-  expect((await settled()).state).toBe("unknown");
+  expect((await run("render", template, "-o", out, "--once", "--", "false").ended()).status).toBe(
+    1,
+  );
+  const render = run("render", template, "-o", out, "--", "cat", out);
+  expect((await settled()).state).toBe("current");
   await put("port", 1);
-  expect(await run("clients", "found/", "--wait", "1s").ended()).toMatchObject({
-    status: 3,
-    stderr: expect.stringContaining("the state of 1 client is unknown"),
-  });
+  expect((await settled()).state).toBe("current");
+  writeFileSync(out, "2");
+  await put("port", 2);
+  expect((await settled()).state).toBe("current");
+  await expect.poll(() => render.stdout).toBe("12");
+});
 
-  await put("port", 2);
-  expect((await settled()).state).toBe("current");
-  await put("port", 2);
-  expect((await settled()).state).toBe("current");
-  writeFileSync(out, "3");
-  await put("port", 3);
-  expect((await settled()).state).toBe("unknown");
+test("the programs of env and render inherit the cluster that a flag chose", async () => {
+  await site("inherit/").put("port", 1);
+  const [template, out] = ["t", "out"].map((name) => join(temporaryDirectory(), name));
+  writeFileSync(template, "{{ inherit/port }}");
+  const endpoints = connect.endpoints().join();
+  for (const command of [
+    ["env", "inherit/"],
+    ["render", template, "--once", "-o", out],
+  ]) {
+    const args = [...command, "--endpoints", endpoints, "--", "printenv", "KEYHOLD_ENDPOINTS"];
+    expect((await new Running(args).ended()).stdout).toBe(`${endpoints}\n`);
+  }
 });
 
 test("render without a reload command is current if it finds its file up to date", async () => {
@@ -145,4 +189,27 @@ test("render --once does not report, so no deployment waits for it", async () =>
   run("render", template, "--once", "-o", out, "--", "sleep", "600");
   await until(() => existsSync(out));
   expect(await rows()).toMatchObject([{ state: "unknown" }]);
+});
+
+test.each([
+  [7, false],
+  [0, true],
+])("if its program exits with %i after a change, env has closed: %s", async (status, closed) => {
+  const prefix = `exit${status}/`;
+  const { put, run, settled } = site(prefix);
+  await put("port", 1);
+  const env = run(
+    "env",
+    prefix,
+    "--",
+    "sh",
+    "-c",
+    `[ $PORT = 1 ] && exec sleep 600; exit ${status}`,
+  );
+  await settled();
+  await put("port", 2);
+  expect((await env.ended()).status).toBe(status);
+  const { cluster } = connect();
+  const gone = await until(async () => (await must(cluster.clients({ prefix }))).departed?.[0]);
+  expect(gone.departure.closed).toBe(closed);
 });

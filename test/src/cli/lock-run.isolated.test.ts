@@ -14,7 +14,12 @@ test("a job that passed its deadline while the CLI was suspended has lost the lo
     remainingMs: () => remainingMs,
     whyNotRenewed: () => "the process was paused",
   };
-  const running = runHeld(hold, ["sleep", "30"], { variables: {}, graceMs: 10, onStart() {} });
+  const running = runHeld(hold, ["sleep", "30"], {
+    connection: { endpoints: [] },
+    variables: {},
+    graceMs: 10,
+    onStart() {},
+  });
   remainingMs = 60_000;
   // The watchdog has not heard of the renewal yet.
   block(400);

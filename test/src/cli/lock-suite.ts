@@ -68,17 +68,7 @@ export function lockSuite(workspaceOf: () => Workspace): void {
 
     test("keeps running when a release is requested, and the CLI reports the request", async () => {
       const script = "echo $$ > asked.pid; exec sleep 30";
-      const running = start(
-        "lock",
-        "run",
-        "jobs/asked",
-        "--ttl",
-        "1500ms",
-        "--",
-        "sh",
-        "-c",
-        script,
-      );
+      const running = start("lock", "run", "jobs/asked", "--ttl", "6s", "--", "sh", "-c", script);
       await hasPid("asked.pid");
       const asked = await keyhold(
         "lock",
@@ -97,7 +87,7 @@ export function lockSuite(workspaceOf: () => Workspace): void {
           running.stderr.includes("ann requests the release of the lock jobs/asked: a release") ||
           undefined,
       );
-      expect((await keyhold("lock", "show", "jobs/asked")).stdout).toContain(
+      expect((await keyhold("lock", "show", "jobs/asked")).stdout, running.stderr).toContain(
         "release requested by ann",
       );
       await keyhold("lock", "break", "jobs/asked");

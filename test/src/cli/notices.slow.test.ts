@@ -49,7 +49,7 @@ const userOf = (prefix: string, verbs = ["read", "write", "delete"]) =>
 test.each([
   ["history P/k --restore REV", true],
   ["edit P/k", true],
-  ["patch P/k 3", true],
+  ['patch P/k {"a":3}', true],
   ["add P/k", true],
   ["apply FILE --prefix P/", true],
   ["apply FILE --prefix P/ --dry-run", true],

@@ -3,7 +3,6 @@ import { Command } from "commander";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, unwrap } from "../../../openapi/client/index.ts";
 import { addConnectionFlags } from "../../../src/cli/cluster/connection-flags.ts";
-import { guardedDelete, guardedPut } from "../../../src/cli/cluster/guarded-writes.ts";
 import { subcommands } from "../../../src/cli/subcommands.ts";
 import { checkRepeatedFlags } from "../../../src/cli/terminal/repeated-flags.ts";
 import { createTestCluster } from "../../../src/server/test-cluster.ts";
@@ -68,7 +67,7 @@ function validValues({ argChoices, parseArg }): string[] {
 const names = subcommands.map(({ name }) => name);
 
 test.each(sized(["put", "del", "txn", "lock", "rollout"], names))(
-  "each repeated flag of %s collects its values, fails as a condition, or warns",
+  "each repeated flag of %s collects its values, fails, or warns where nothing is at stake",
   async (name) => {
     const said = warnings();
     for (const [at, leaf] of (await define(name)).leaves.entries()) {
@@ -87,9 +86,13 @@ test.each(sized(["put", "del", "txn", "lock", "rollout"], names))(
         const value = leaves[at].getOptionValue(option.attributeName());
         const keepsOnlyLast = inspect(value) === inspect(option.parseArg?.(second) ?? second);
         const isCondition = /^--(if-|fence)/.test(option.long);
+        const decidesWrite =
+          leaf.options.some(({ long }) => long === "--propose") &&
+          !/^--(output|timeout|token|ca)$/.test(option.long);
+        const expected = !keepsOnlyLast ? 0 : isCondition ? 4 : decidesWrite ? 2 : 0;
         expect([exitCode, said.splice(0)], label).toEqual([
-          keepsOnlyLast && isCondition ? 4 : 0,
-          keepsOnlyLast && !isCondition ? [expect.stringContaining(option.long)] : [],
+          expected,
+          keepsOnlyLast && expected === 0 ? [expect.stringContaining(option.long)] : [],
         ]);
       }
     }
@@ -104,7 +107,7 @@ test.each([
   ["lock", "--context first lock ls --context second", ["--context"]],
   ["get", "--token same --ca file get --token same", []],
   ["rollout", "rollout start --label a=1 --label b=2 --label a=1", []],
-  ["rollout", "rollout start --label a=1 --label b=2 --label a=3", ["--label"]],
+  ["put", "put --timeout 1s --timeout 2s", ["--timeout"]],
 ])("%s: `%s` warns of %j, and quotes no value", async (name, line, flags) => {
   const said = warnings();
   await (await define(name)).root.parseAsync(line.split(" "), { from: "user" });
@@ -132,24 +135,33 @@ function run(line: string) {
 const stored = async (key: string) => (await client.config.get(key)).value?.value;
 
 test.each([
-  ["put g/k new", "new", ""],
-  ["del g/k", undefined, ""],
-  ["del g/ --prefix --yes", undefined, expect.stringContaining("only the last --if-held")],
-])("`%s` needs the lock of every --if-held", async (line, after, stderr) => {
+  ["put g/k new", "new"],
+  ["del g/k", undefined],
+])("`%s` needs the lock of every --if-held", async (line, after) => {
   await unwrap(client.config.put("g/k", "old"));
   for (const guards of [`--if-held a@999 ${heldA}`, `${heldB} --if-held b@999`]) {
     const failed = { status: 4, stderr: expect.stringContaining("not_holder") };
     expect([await run(`${line} ${guards}`), await stored("g/k")]).toMatchObject([failed, "old"]);
   }
-  expect(await run(`${line} ${heldA} ${heldB}`)).toMatchObject({ status: 0, stderr });
+  expect(await run(`${line} ${heldA} ${heldB}`)).toMatchObject({ status: 0, stderr: "" });
   expect(await stored("g/k")).toBe(after);
+});
+
+test("a prefix is deleted under one guard, and not under two", async () => {
+  await unwrap(client.config.put("g/k", "old"));
+  const resultWith = async (guards: string) => [
+    (await run(`del g/ --prefix --yes ${guards}`)).status,
+    await stored("g/k"),
+  ];
+  expect(await resultWith(`${heldA} ${heldB}`)).toEqual([2, "old"]);
+  expect(await resultWith(heldA)).toEqual([0, undefined]);
 });
 
 test("put and del have the same results with two guards as with one", async () => {
   const resultsWith = async (guards: string) => {
     const results = [];
     for (const line of [
-      "put k 1.10 --create -m why -o json",
+      "put k 0.10 --create -m why -o json",
       "put k 2 --create",
       "put k 2 --lease 999",
       "put k 2 --if-revision 1",
@@ -180,9 +192,20 @@ test("a prefix is deleted only if no key is newer than any --if-revision", async
   expect(await statusWith(at + 1, at)).toBe(0);
 });
 
-test("put warns that --create overrules --if-revision", async () => {
-  const stderr = expect.stringContaining("--if-revision is ignored");
-  expect(await run("put fresh 1 --create --if-revision 7")).toMatchObject({ status: 0, stderr });
+test.each([
+  ["put fresh 1 --create --if-revision 7", "cannot be used with option '--if-revision"],
+  ["put fresh 1 --ttl 1m --ttl 1h", "--ttl is repeated"],
+  ["rollout start fresh 1 --steps 5 --label a=1 --label a=3", "--label is repeated"],
+])("`%s` is rejected, because one flag would be ignored", async (line, message) => {
+  await expect(run(line)).rejects.toThrow(message);
+  expect(await stored("fresh")).toBeUndefined();
+});
+
+test.each([
+  ["put fresh 1 --string --type application/json", "--string cannot be used"],
+  ["request propose fresh 1 --drop-rollout", "needs --amend"],
+])("`%s` exits with 2, because one flag would be ignored", async (line, message) => {
+  expect(await run(line)).toMatchObject({ status: 2, stderr: expect.stringContaining(message) });
 });
 
 test("a mismatch names the key's revision, as with one guard", async () => {
@@ -191,18 +214,21 @@ test("a mismatch names the key's revision, as with one guard", async () => {
     expect(await run(`${line} ${heldA} ${heldB}`)).toEqual(await run(`${line} ${heldA}`));
 });
 
-const checkedBefore = { status: 0, stderr: expect.stringContaining("only the last --if-held") };
-const notHeld = { status: 4, stderr: expect.stringContaining("not_holder") };
+const needsTransaction = expect.stringContaining("Several --if-held are checked in a transaction");
 
 test.each([
   ["large", `${'"'.repeat(600_000)} --type text/plain`],
   ["deep", "[".repeat(101) + "]".repeat(101)],
-])("a value that is too %s for a transaction is written under two guards", async (key, value) => {
-  expect(await run(`put ${key} ${value} --if-held a@999 ${heldB}`)).toMatchObject(notHeld);
-  expect(await run(`put ${key} ${value} --create ${heldA} ${heldB}`)).toMatchObject(checkedBefore);
-});
+])(
+  "a value that is too %s for a transaction is written under one guard only",
+  async (key, value) => {
+    const refused = await run(`put ${key} ${value} ${heldA} ${heldB}`);
+    expect([refused.status > 0, refused.stderr]).toEqual([true, needsTransaction]);
+    expect(await run(`put ${key} ${value} --create ${heldB}`)).toMatchObject({ status: 0 });
+  },
+);
 
-test("a second guard needs only the permission to read its lock", async () => {
+test("without read:config, only a write that tests no key can have two guards", async () => {
   const { on, principal } = await startGuardedApi();
   onTestFinished(() => on.stop());
   const token = await principal([
@@ -218,26 +244,13 @@ test("a second guard needs only the permission to read its lock", async () => {
     const [name, ...args] = [line, ...guards].join(" --if-held ").split(" ");
     return runInProcess([on.url], name, [...args, "--token", token]);
   };
-  const denied = { status: 8, stderr: expect.not.stringContaining("Warning") };
+  const denied = { status: 8, stderr: needsTransaction };
 
   for (const line of ["put k 1 --create", "del k"]) {
-    expect(await under(line, "own/a@999", b)).toMatchObject(notHeld);
-    expect(await under(line, a, "own/b@999")).toMatchObject(notHeld);
-    expect(await under(line, "foreign@1", b)).toMatchObject(denied);
-    expect(await under(line, a, b)).toMatchObject(checkedBefore);
+    expect(await under(line, a, b)).toMatchObject(denied);
+    expect(await under(line, b)).toMatchObject({ status: 0 });
   }
   expect(await under("put foreign 1", a, b)).toMatchObject(denied);
   expect(await under("put k 1 --create", a, a)).toMatchObject({ status: 0, stderr: "" });
   expect(await under("put k 2", a, b)).toMatchObject({ status: 0, stderr: "" });
-});
-
-test("a transaction with an unknown outcome is not followed by a single write", async () => {
-  const unknown = { ok: false, error: { code: "outcome_unknown" } };
-  const transact = async ({ writes }) =>
-    writes.length > 0 ? unknown : { ok: true, value: { unmet: null } };
-  const write = async () => ({ ok: true, value: {} });
-  const unsure = { config: { transact, put: write, delete: write } };
-  const guards = ["a", "b"].map((name) => ({ name, fence: 1 }));
-  expect(await guardedPut(unsure, "k", 1, { guards })).toEqual(unknown);
-  expect(await guardedDelete(unsure, "k", { guards })).toEqual(unknown);
 });

@@ -374,7 +374,7 @@ test("env, render and export let later layers win", { timeout: 60_000 }, async (
     "POOL_SIZE: 4\nport: 3\n",
   ]);
   for (const command of ["export", "render template"])
-    expect((await start(`${command} --layer l/all`).ended()).stderr).toContain('mean "l/all/"?');
+    expect((await start(`${command} --layer l/all`).ended()).stderr).toContain("pass l/all/");
   for (const { stderr } of ends) expect(stderr).toContain("port comes from l/web/prod/port\n");
 });
 
@@ -394,24 +394,21 @@ test("env, render and export agree on a merged map", { timeout: 60_000 }, async 
     expect(stdout).toContain('{"host":"b","port":1}');
     expect(stderr).toContain("db/host comes from m/prod/db\ndb/port comes from m/all/db\n");
   }
-  for (const { stdout, stderr } of await run("--layer m/prod/")) {
+  for (const { stdout } of await run("--layer m/prod/ --merge replace"))
     expect(stdout).toContain('{"host":"b"}');
-    expect(stderr).toContain('drops "db/port". Pass --merge deep');
-  }
+  for (const ended of await run("--layer m/prod/"))
+    expect(ended).toMatchObject({
+      status: 2,
+      stdout: "",
+      stderr: expect.stringMatching(/lacks "db\/port".*--merge deep.*--merge replace/),
+    });
 
   const lease = await client.leases.grant({ ttlMs: 60_000 });
   await client.config.put("m/prod/db/port", 2, { leaseId: lease.value.leaseId });
   expect((await start("export m/all/ --layer m/prod/ --merge deep").ended()).stderr).toContain(
-    "lacks the overrides in m/prod/db/port.",
+    "lack the overrides in m/prod/db/port;",
   );
 });
-
-test("env warns if it starts a program without any variables", async () => {
-  expect(await start("env nothing/ -- true").ended()).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining("no keys under nothing/"),
-  });
-}, 60_000);
 
 describe("under a process manager that listens on an IPC channel, as PM2 does", () => {
   function startManaged(...args: string[]) {

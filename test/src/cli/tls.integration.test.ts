@@ -83,11 +83,14 @@ test("certs prints settings that a node accepts", async () => {
   expect((await keyhold(["certs", "node", "N7"])).status).toBe(2);
 });
 
-test("certs takes an IPv6 address in brackets, and warns of a host with a port", async () => {
-  const { stderr } = await keyhold(["certs", "node", "n8", "[fd12::9]", "n8:7001", "--dir", "six"]);
+test("certs takes an IPv6 address in brackets, and rejects a host with a port", async () => {
+  await keyhold(["certs", "node", "n8", "[fd12::9]", "--dir", "six"]);
   const { subjectAltName } = new X509Certificate(readFileSync(join(directory, "six/node-n8.crt")));
   expect(subjectAltName).toContain("IP Address:FD12:0:0:0:0:0:0:9");
-  expect(stderr.match(/Warning: \S+/g)).toEqual(["Warning: n8:7001"]);
+  expect(await keyhold(["certs", "node", "n8", "n8:7001", "--dir", "six"])).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("without a scheme or port"),
+  });
 });
 
 test("the CLI names the mistake in an endpoint's scheme, port or path", async () => {

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { encodeCursor } from "../../../../api/contract/cursor.ts";
+import { Departures, ReportedTargets } from "../../../../api/watch/departures.ts";
 import type { Grant } from "../../../../openapi/client/index.ts";
 import { callsOf } from "../../../kit/api/calls.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
@@ -112,6 +113,7 @@ describe("the state of a client", () => {
     expect(await rows(`revision=${invalid}`)).toMatchObject([
       { state: "rejected", rejected: [rejection("shop/a")] },
     ]);
+    expect(await state("prefix=shop/c/")).toBe("rejected");
     expect([await state("key=shop/b"), await state("key=shop/c")]).toEqual(["rejected", "current"]);
     expect(await gauge()).toBe(1);
 
@@ -184,6 +186,64 @@ describe("the state of a client", () => {
     expect([await unanswered, await state()]).toEqual(["behind", "behind"]);
     await socket.ask("ping", {});
     expect([socket.of("watch:asked").length, socket.faults]).toEqual([2, []]);
+  });
+});
+
+describe("a reporting client that has left", () => {
+  test("is listed apart for a minute, with whether it closed", async () => {
+    let nowMs = 0;
+    const { connect, page, principal } = await start({ monotonicMs: () => nowMs });
+    const [lost, closed, finished, plain] = [
+      await connect(shop, { client: "id=a&ageMs=5000" }),
+      await connect(shop, { client: "id=b" }),
+      await connect(shop, { client: "id=c" }),
+      await connect(shop, { client: "id=d", open: { reports: false } }),
+    ];
+    await finished.socket.ask("watch:close", { watchId: "w" });
+    closed.socket.socket.disconnect();
+    for (const { socket } of [lost, finished, plain]) socket.socket.io.engine.close();
+    await eventually(async () => expect((await page())["items"]).toEqual([]));
+
+    nowMs += 59_999;
+    const { departed } = await page("prefix=shop/&limit=1");
+    expect(departed).toMatchObject([
+      { id: "a", prefixes: ["shop/"], departure: { closed: false } },
+      { id: "b", departure: { closed: true } },
+      { id: "c", departure: { closed: true } },
+    ]);
+    expect(departed[0].connectedAtMs - departed[0].startedAtMs).toBe(5_000);
+    expect((await page("", await principal([reads("other/")])))["departed"]).toEqual([]);
+    nowMs += 1;
+    expect((await page())["departed"]).toEqual([]);
+  });
+
+  test("has not closed if the node had ended its watch", async () => {
+    const { connect, page } = await start();
+    const { socket } = await connect(shop);
+    socket.socket.emit("watch:ack", { watchId: "w", seq: "invalid" });
+    await socket.until(() => socket.of("watch:error").length === 1);
+    socket.socket.io.engine.close();
+    await eventually(async () =>
+      expect((await page())["departed"]).toMatchObject([{ departure: { closed: false } }]),
+    );
+  });
+
+  test("gives way to the thousandth after it, but a lost one never to one that closed", () => {
+    const departures = new Departures<number>(() => 0);
+    departures.add(-1, false);
+    for (let count = 0; count <= 1_000; count++) departures.add(count, true);
+    const { all } = departures;
+    expect([all.length, all.includes(-1), all.includes(0)]).toEqual([1_001, true, false]);
+  });
+
+  test("is remembered with a limited number of targets, of which the first stay", () => {
+    const reported = new ReportedTargets();
+    const targets = Array.from({ length: 100 }, (_, at) => ({
+      kind: "config",
+      key: `${at}`.padEnd(479, "k"),
+    }));
+    reported.noteOpen([{ targets, reports: {} }]);
+    expect(reported.atEnd(false).targets).toEqual(targets.slice(0, 16).reverse());
   });
 });
 
@@ -291,6 +351,9 @@ describe("a caller", () => {
     expect(JSON.stringify(narrow)).not.toMatch(/secret|address|principal|tokenId/);
     expect(await rows("", await principal([reads("other/")]))).toMatchObject([
       { state: "current", rejected: [] },
+    ]);
+    expect(await rows("prefix=other/", await principal([reads("other/")]))).toMatchObject([
+      { state: "rejected", rejected: [], incomplete: true },
     ]);
     expect(await rows("", await principal([]))).toEqual([]);
 

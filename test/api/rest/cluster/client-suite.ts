@@ -14,6 +14,7 @@ export function describeClients(api: () => TestApi): void {
       node: "n1",
       revision,
       items: [],
+      departed: [],
       cursor: null,
       missing: [],
     });

@@ -5,7 +5,7 @@ import {
   movedKeys,
   unwrap,
 } from "../../../../openapi/client/index.ts";
-import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
+import { type GuardedApi, sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
 
 type Config = KeyholdClient["config"];
@@ -119,7 +119,7 @@ test("a refresh does not bring back a change that a reviewer has deleted", async
   });
 });
 
-test("an amendment keeps a rollout on request, and warns if it drops one unasked", async () => {
+test("an amendment keeps a rollout unless it is told to drop it", async () => {
   const [rollout, change] = [{ steps: [{ percent: 10 }] }, { key: "p/keep/a", value: 1 }];
   const outcomes: unknown[] = [];
   for (const options of [{ keepRollout: true }, { keepRollout: false }, {}]) {
@@ -135,7 +135,7 @@ test("an amendment keeps a rollout on request, and warns if it drops one unasked
   expect(outcomes).toEqual([
     [rollout.steps, 0],
     [undefined, 0],
-    [undefined, 1],
+    [rollout.steps, 0],
   ]);
 });
 
@@ -229,4 +229,22 @@ test("records are listed newest first, by state and by proposer, in pages", asyn
   expect(await found({ state: "decided", proposer: "ann" })).toEqual([2, 0]);
   const { cursor } = await list({ limit: 3 });
   expect(await list({ limit: 3, cursor })).toMatchObject({ items: [{ id: ids[0] }], cursor: null });
+});
+
+test("an amendment over REST must say what becomes of a rollout", async () => {
+  const changes = [{ key: "p/undecided/a", value: 1 }];
+  const amend = ({ id, revision }) =>
+    sendAs(guarded.on, guarded.admin, {
+      method: "POST",
+      path: "/v1/change-requests",
+      body: { changes, amends: { id, revision } },
+    });
+  const rollout = { steps: [{ percent: 10 }] };
+  const gradual = unwrap(await admin.requests.propose(changes, { rollout }));
+  expect(await amend(gradual)).toMatchObject({
+    status: 400,
+    body: { detail: expect.stringContaining("keepRollout") },
+  });
+  unwrap(await admin.requests.withdraw(gradual));
+  expect((await amend(unwrap(await admin.requests.propose(changes)))).status).toBe(200);
 });

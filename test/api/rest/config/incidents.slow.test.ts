@@ -47,7 +47,7 @@ describe("an override", () => {
   test.each(
     Object.entries({
       put: (config, p, options) => config.put(`${p}n`, 3, options),
-      patch: (config, p, options) => config.patch(`${p}n`, 3, options),
+      patch: (config, p, options) => config.patch(`${p}n`, { a: 3 }, options),
       update: (config, p, options) => config.update(`${p}n`, () => 3, options),
       add: (config, p, options) => config.add(`${p}n`, 1, options),
       delete: (config, p, options) => config.delete(`${p}n`, options),
@@ -93,11 +93,13 @@ describe("an override", () => {
     expect((await Promise.all(puts)).map(({ ok }) => ok)).toEqual(Array(8).fill(true));
   });
 
-  test("is not repeated by a program that passes the entry on as options", async () => {
+  test("is not repeated by a program that passes on the entry's override", async () => {
     await protect("prod/again/");
     unwrap(await oncall.config.put("prod/again/n", 3, { override }));
     const entry = unwrap(await oncall.config.get("prod/again/n"));
-    expect((await oncall.config.put(entry.key, 4, entry)).error?.code).toBe("approval_required");
+    await expect(oncall.config.put(entry.key, 4, { override: entry.override })).rejects.toThrow(
+      "options.override is an object",
+    );
   });
 
   test("is not undone by the approval of a request from before it", async () => {

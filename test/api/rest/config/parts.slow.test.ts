@@ -60,9 +60,10 @@ test("the retry of any part gets its first result, whichever keys exist by then"
 });
 
 test("the idempotency key of a part is rejected for another request", async () => {
+  await fillRest("reused-too/", 5);
   const revision = await fillRest("reused/", 9);
   await deletePart("reused/", { id: "reused" });
-  for (const query of ["reused/1", "reused/1008", `reused/&unchangedSince=${revision}`])
+  for (const query of ["reused-too/", "reused/1008/", `reused/&unchangedSince=${revision}`])
     expect(await deletePart(query, { id: "reused" })).toMatchObject({ code: "request_mismatch" });
   expect(api.on.service.position().revision).toBe(revision + 1);
 });

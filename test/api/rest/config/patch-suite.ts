@@ -28,6 +28,19 @@ export function describePatches(api: () => TestApi): void {
       ]);
     });
 
+    test.for(['[{"op":"add","path":"/b","value":1}]', '"{\\"b\\":1}"', "null"])(
+      "that is no object, such as %s, is rejected",
+      async (body) => {
+        await send(api(), "PUT", "/v1/config/patch/kept", { body: { a: 1 } });
+        const headers = { "content-type": "application/json" };
+        const patchWith = (text: string) =>
+          send(api(), "PATCH", "/v1/config/patch/kept", { body: text, headers });
+        expect((await patchWith(body)).body["code"]).toBe("invalid_request");
+        expect((await patchWith('\n {"c":2}')).status).toBe(200);
+        expect((await read("patch/kept"))["value"]).toEqual({ a: 1, c: 2 });
+      },
+    );
+
     test("that changes nothing writes nothing", async () => {
       const { body } = await send(api(), "PUT", "/v1/config/patch/same", { body: { a: 1 } });
       expect((await patch("patch/same", { a: 1, b: null })).body).toMatchObject({

@@ -68,6 +68,12 @@ export function describeReferences(api: () => TestApi): void {
     for (let i = 0; i < 10; i++) await put(`chain${i}`, to(`refs/chain${i + 1}`));
     expect(await reasonOf("chain0")).toContain("more than 8 references");
     await put("leaf", "x");
+    await put("patched", { db: { ...to("refs/leaf"), port: 2 } });
+    await put("indirect", to("refs/patched"));
+    for (const key of ["patched", "indirect"])
+      expect(await reasonOf(key)).toMatch(
+        /^"refs\/patched" refers to "refs\/leaf", .*other fields/,
+      );
     await put("many", { list: Array.from({ length: 257 }, () => to("refs/leaf")) });
     expect(await reasonOf("many")).toContain("256 references");
     await put("large", { text: "x".repeat(600_000) });

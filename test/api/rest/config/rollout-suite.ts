@@ -91,11 +91,11 @@ export function describeRollouts(api: () => TestApi): void {
     expect(await outcomeOf(put("_staged/spared", 2))).toBe(201);
     const deleted = async (prefix: string) =>
       (await post("rollback", { prefix, toRevision })).body["deleted"];
-    expect([await deleted("_"), await deleted("_schemas/")]).toEqual([[], ["_schemas/_"]]);
+    expect([await deleted(""), await deleted("_schemas/")]).toEqual([[], ["_schemas/_"]]);
   });
 
   test("no operation changes a protected key without an approval", async () => {
-    const toRevision = await written("two/k", 1);
+    const toRevision = await written("two/k", 0);
     await start("two/k");
     await put("_policies/two/", { approvalRequired: true });
     const ways = [

@@ -165,6 +165,54 @@ export function describeCoordination(api: () => TestApi): void {
     expect(await outcomes()).toEqual([200, 200, "key_not_found", "key_not_found"]);
   });
 
+  test.each([
+    ["a new barrier", undefined],
+    ["a counter that was set to zero", 0],
+  ])("at %s, a party leaves once, and the others arrive again once", async (_, first) => {
+    const key = `left-${first}`;
+    const arrive = (more = {}) => post(`barriers/${key}?holdMs=0`, { parties: 3, ...more });
+    const count = async () => (await get(`config/${key}`)).body["value"];
+    if (first !== undefined) await written(key, first);
+    const [a, b] = [(await arrive()).body.ticket, (await arrive()).body.ticket];
+    const leave = (ticket: string) => arrive({ ticket, leave: true });
+
+    expect(await leave(a)).toMatchObject({ status: 200, body: { passed: false } });
+    expect(await count()).toBe(0);
+    const [c, d] = [(await arrive()).body, (await arrive({ ticket: b })).body];
+    expect([c.position, d.position, d.passed]).toEqual([1, 2, false]);
+    // Retries, as after lost responses.
+    expect((await arrive({ ticket: b })).body).toEqual(d);
+    expect((await leave(a)).body).toMatchObject({ passed: false });
+    expect(await count()).toBe(2);
+
+    await arrive();
+    expect((await leave(c.ticket)).body).toMatchObject({ passed: true, position: 1 });
+    // A departure from the next round does not concern this one.
+    await leave((await arrive()).body.ticket);
+    expect((await arrive({ ticket: d.ticket })).body).toMatchObject({ passed: true, position: 2 });
+    expect([await count(), await outcomeOf(arrive({ leave: true }))]).toEqual([
+      3,
+      "invalid_request",
+    ]);
+  });
+
+  test("a barrier takes another number of parties only after its key is deleted", async () => {
+    const arrive = (parties: number) => outcomeOf(post("barriers/resized?holdMs=0", { parties }));
+    expect([await arrive(2), await arrive(2), await arrive(3)]).toEqual([
+      202,
+      200,
+      "invalid_request",
+    ]);
+    await remove("config/resized");
+    expect(await arrive(3)).toBe(202);
+  });
+
+  test("a config value is no barrier", async () => {
+    await written("port", 5433);
+    expect(await outcomeOf(post("barriers/port?holdMs=0", { parties: 2 }))).toBe("invalid_request");
+    expect((await get("config/port")).body["value"]).toBe(5433);
+  });
+
   test("no party passes a barrier before the last arrives, and a retry does not count as an arrival", async () => {
     const arrive = (name: string, query = "") =>
       post(`barriers/gate${query}`, { parties: 3 }, { "idempotency-key": `gate-${name}` });

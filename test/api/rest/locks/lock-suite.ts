@@ -259,9 +259,20 @@ export function describeLocks(api: () => TestApi): void {
       expect((await send(api(), "GET", "/v1/locks?cursor=x")).status).toBe(400);
     });
 
+    test.for(["locks/a/acquire", "locks/a/verify", "elections/a/campaign", "groups/a/join"])(
+      "a GET of %s fails, and names the method",
+      async (path) => {
+        expect(await send(api(), "GET", `/v1/${path}`)).toMatchObject({
+          status: 405,
+          body: { allow: ["POST"], detail: expect.stringContaining("exactName") },
+        });
+      },
+    );
+
     test("may have a name that ends like an action", async () => {
       await acquire("odd/acquire", { ttlMs: 30_000 });
-      expect((await send(api(), "GET", "/v1/locks/odd/acquire")).body["name"]).toBe("odd/acquire");
+      const exact = await send(api(), "GET", "/v1/locks/-?exactName=odd/acquire");
+      expect(exact.body["holders"]).toHaveLength(1);
       expect((await send(api(), "GET", "/v1/locks/odd%2Facquire")).body["holders"]).toHaveLength(1);
       expect((await send(api(), "DELETE", "/v1/locks/odd%2Facquire/holder")).status).toBe(200);
     });

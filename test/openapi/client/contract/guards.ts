@@ -17,7 +17,7 @@ const increment = async (config: KeyholdClient["config"], key: string) =>
 const writes: Record<string, Write> = {
   put: async (config, key, guard) => config.put(key, await increment(config, key), { guard }),
   add: (config, key, guard) => config.add(key, 1, { guard }),
-  patch: async (config, key, guard) => config.patch(key, await increment(config, key), { guard }),
+  patch: (config, key, guard) => config.patch(key, { patched: true }, { guard }),
   transact: async (config, key, guard) =>
     config.transact({ writes: [{ key, value: await increment(config, key) }] }, { guard }),
   otherwise: async (config, key, guard) =>
@@ -50,7 +50,8 @@ export function guardContract(connect: Connect): void {
       expect(await write(config, key, hold)).toMatchObject({
         error: { code: "not_holder", holderFence: fence },
       });
-      expect(await must(config.get(key))).toMatchObject({ value: 2, version: 2 });
+      const value = name === "patch" ? { patched: true } : 2;
+      expect(await must(config.get(key))).toMatchObject({ value, version: 2 });
     },
   );
 

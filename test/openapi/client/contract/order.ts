@@ -11,18 +11,19 @@ type Write = (
 
 /** Each changes a key that holds a number at `revision`. */
 const writes: Record<string, Write> = {
-  put: (config, key, { guard }) => config.put(key, 2, { guard }),
+  put: (config, key, { revision: _, ...guard }) => config.put(key, 2, guard),
   // No socket and no batch carries it.
-  "put of bytes": (config, key, { guard }) =>
-    config.put(key, Buffer.from("3"), { guard, contentType: "application/json" }),
-  add: (config, key, { guard }) => config.add(key, 10, { guard }),
-  patch: (config, key, { guard, revision }) =>
-    config.patch(key, 4, { guard, expect: { revision } }),
-  "patch of any version": (config, key, { guard }) => config.patch(key, 4, { guard }),
-  transaction: (config, key, { guard }) =>
-    config.transact({ writes: [{ key, value: 5 }] }, { guard }),
-  delete: (config, key, { guard }) => config.delete(key, { guard }),
-  deletePrefix: (config, key, { guard }) => config.deletePrefix(key, { guard }),
+  "put of bytes": (config, key, { revision: _, ...guard }) =>
+    config.put(key, Buffer.from("3"), { ...guard, contentType: "application/json" }),
+  add: (config, key, { revision: _, ...guard }) => config.add(key, 10, guard),
+  patch: (config, key, { revision, ...guard }) =>
+    config.patch(key, { a: 4 }, { ...guard, expect: { revision } }),
+  "patch of any version": (config, key, { revision: _, ...guard }) =>
+    config.patch(key, { a: 4 }, guard),
+  transaction: (config, key, { revision: _, ...guard }) =>
+    config.transact({ writes: [{ key, value: 5 }] }, guard),
+  delete: (config, key, { revision: _, ...guard }) => config.delete(key, guard),
+  deletePrefix: (config, key, { revision: _, ...guard }) => config.deletePrefix(key, guard),
 };
 
 export function orderContract(connect: Connect): void {
@@ -31,7 +32,7 @@ export function orderContract(connect: Connect): void {
     const overtaken: string[] = [];
     for (const [name, earlier] of Object.entries(writes))
       for (const later of ["put", "put of bytes", "transaction"]) {
-        const key = `order/${name}/${later}/k`;
+        const key = `order/${name}/${later}/k:`;
         const { modRevision: revision } = await must(config.put(key, 1));
         const results = await Promise.all(
           [earlier, writes[later]].map((write) => write(config, key, { revision })),
@@ -46,7 +47,7 @@ export function orderContract(connect: Connect): void {
     const { config } = await connect({ needsRest: true });
     const values: unknown[] = [];
     for (const name of ["delete", "add", "deletePrefix"]) {
-      const key = `order/bytes/${name}/k`;
+      const key = `order/bytes/${name}/k:`;
       const put = writes["put of bytes"](config, key, { revision: 0 });
       await Promise.all([must(put), writes[name](config, key, { revision: 0 })]);
       const read = await config.get(key);
@@ -83,7 +84,7 @@ export function orderContract(connect: Connect): void {
     const key = "order/rollback/k";
     const { modRevision: toRevision } = await must(config.put(key, 1));
     const [, , added] = await Promise.all([
-      must(config.patch(key, 2)),
+      must(config.patch(key, { a: 2 })),
       must(config.rollbackPrefix("order/rollback/", { toRevision })),
       must(config.add(key, 10)),
     ]);
@@ -103,7 +104,7 @@ export function orderContract(connect: Connect): void {
     const { config, locks } = await connect({ needsRest: true });
     const rejected: string[] = [];
     for (const [name, write] of Object.entries(writes)) {
-      const key = `order/guarded/${name}/k`;
+      const key = `order/guarded/${name}/k:`;
       const { modRevision: revision } = await must(config.put(key, 1));
       // In an array, so that `using` does not await it.
       const [written] = await must(

@@ -1,4 +1,5 @@
 /** `keyhold clients --wait` on three nodes, while nodes and applications stop. */
+import { once } from "node:events";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
 import { startProxy } from "../../../kit/nginx.ts";
@@ -52,21 +53,44 @@ test("a paused client is awaited through its leader's death, and its rejection o
   });
 });
 
-test("a client that dies without the change fails that wait, but not the next", async () => {
+test("a client that has died fails the wait by name until a new one takes its place, and one that has closed does not", async () => {
   await using cluster = await TestCluster.start({ nodes: 1 });
-  await liveNumbers({ endpoints: cluster.urls, name: "web-1" }, "shop/");
-  const doomed = await startApplication({ endpoints: cluster.urls, name: "web-2" });
-  doomed.kill("SIGSTOP");
-  await put(cluster.urls, 2);
-  const waiting = wait(cluster.urls, "8s");
-  await untilSays(waiting, "web-2 on n1");
+  const endpoints = cluster.urls;
+  await put(endpoints, 1);
+  const retired = createClient({ endpoints, name: "retired" });
+  await unwrap(retired.config.live("shop/").ready());
+  await liveNumbers({ endpoints, name: "web-1" }, "shop/");
+  await retired.shutdown();
+  const doomed = await startApplication({ endpoints, name: "web-2" });
+  expect((await wait(endpoints).ended()).status).toBe(0);
+
   doomed.kill("SIGKILL");
-  expect(await waiting.ended()).toMatchObject({
+  await once(doomed, "exit");
+  expect(await wait(endpoints, "1s").ended()).toMatchObject({
     status: 124,
     stdout: expect.stringMatching(/^NAME.*\nweb-2 +disconnected .*\n$/),
-    stderr: expect.stringMatching(/A later wait cannot see it.*web-2 \(disconnected from n1\)/s),
+    stderr: expect.stringMatching(
+      /vanished without closing.*web-2 \(disconnected from n1\).*shutdown/,
+    ),
   });
-  expect((await wait(cluster.urls).ended()).status).toBe(0);
+  await startApplication({ endpoints, name: "web-3" });
+  expect((await wait(endpoints).ended()).stdout).toMatch(/^2 clients have/);
+});
+
+test("a rolling deploy of programs that never close passes, also across nodes", async () => {
+  await using cluster = await TestCluster.start();
+  const [first, second, third] = cluster.nodes;
+  const old = await startApplication(on(cluster, first, "old"));
+  old.kill("SIGSTOP");
+  await put(cluster.urls, 2);
+  const waiting = wait([third.apiUrl]);
+  await untilSays(waiting, `old on ${first.id}`);
+  await startApplication(on(cluster, second, "new"));
+  old.kill("SIGKILL");
+  expect(await waiting.ended()).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/^1 client has/),
+  });
 });
 
 test("the client of a silent member is in no list at first, and has the change when the wait ends", async () => {

@@ -122,6 +122,28 @@ test("after a deletion in a layer, the wait ends with the earlier layer's value 
   expect(live.value).toEqual({ size: 1 });
 });
 
+test("the wait for a layer fails while its clients reject their base layer", async () => {
+  await put("orders/base/size", 1);
+  await put("orders/prod/count", 1);
+  await start("web", ["orders/base/", "orders/prod/"]);
+  await put("orders/base/size", "large");
+  expect(await wait("orders/prod/")).toMatchObject({
+    status: 10,
+    stderr: expect.stringContaining("1 client rejects orders/base/size: web"),
+  });
+});
+
+test("the wait for a part of a live config fails if that part has no keys", async () => {
+  await put("typo/prod/size", 1);
+  await start("web", "typo/");
+  expect((await wait("typo/prod/")).status).toBe(0);
+  expect(await wait("typo/prd/")).toMatchObject({
+    status: 3,
+    stdout: "",
+    stderr: expect.stringContaining("there are no keys under typo/prd/"),
+  });
+});
+
 test("the wait ends while the prefix keeps changing", async () => {
   const live = await start("web", "busy/");
   await put("busy/first", 1);

@@ -21,7 +21,9 @@ export async function liveNumbers(clientOptions, prefix, liveOptions = {}) {
   onTestFinished(() => client.close());
   const schema = { "~standard": { version: 1, vendor: "test", validate } };
   const live = client.config.live(prefix, { schema, ...liveOptions });
-  await unwrap(live.ready());
+  const ready = await live.ready();
+  // A client that could not start is still listed, with the value that it rejects.
+  if (ready.error?.code !== "invalid_value") unwrap(ready);
   return live;
 }
 

@@ -39,10 +39,9 @@ describe("from one list to the next", () => {
     expect(resultsOf(...lists)).toEqual(["behind", "behind", "rejected"]);
   });
 
-  test("a client that was behind, and then reports that it cannot tell, is not awaited", () => {
+  test("a client that reports that it cannot tell is awaited", () => {
     const uncertain = row("b", "unknown", { revision: 7 });
-    expect(resultsOf([a, behind], [a, uncertain])).toEqual(["behind", "current"]);
-    expect(resultsOf([behind], [uncertain])).toEqual(["behind", "no_reports"]);
+    expect(resultsOf([a, uncertain], [a, b])).toEqual(["behind", "current"]);
   });
 
   test("unknown clients neither confirm a change nor hold it up", () => {
@@ -70,6 +69,75 @@ describe("from one list to the next", () => {
   });
 });
 
+describe("a client that has left", () => {
+  const minute = 60_000;
+  const started = (name: string, atMinute: number, more = {}) =>
+    row(name, "current", { connectedAtMs: atMinute * minute, ...more });
+  const left = (client: object, atMinute: number, closed = false) => ({
+    ...client,
+    state: "unknown",
+    departure: { atMs: atMinute * minute, closed },
+  });
+  const awaited = (items, departed, tracker = new ClientTracker()) =>
+    tracker
+      .update(page(items, { departed }), 0)
+      .items.filter(({ state }) => state === "behind")
+      .map(({ id }) => id);
+  const [old, other] = [started("old", 0), started("other", 0)];
+  const lost = left(old, 60);
+
+  test.each([
+    ["has closed", [other], [left(old, 60, true)]],
+    ["is back", [started("old", 60, { startedAtMs: 0 })], [lost]],
+    ["has closed a later connection", [other], [left(started("old", 58), 59, true), lost]],
+    ["was replaced after its end", [started("new", 61)], [lost]],
+    ["was replaced just before its end", [started("new", 56)], [lost]],
+    [
+      "was replaced, after a short run of another",
+      [started("new", 63)],
+      [lost, left(started("run", 61), 62, true)],
+    ],
+    ["was replaced twice", [started("third", 63)], [lost, left(started("second", 61), 62)]],
+    [
+      "was replaced by one with a further layer",
+      [started("new", 61, { prefixes: ["shop/", "eu/"] })],
+      [lost],
+    ],
+  ])("is not awaited if it %s", (_, items, departed) => {
+    expect(awaited(items, departed)).toEqual([]);
+  });
+
+  test.each([
+    ["started with it", [started("other", 0.1)], [left(old, 1)]],
+    ["started long before its end", [started("other", 54)], [lost]],
+    ["has only reconnected", [started("other", 61, { startedAtMs: 0 })], [lost]],
+    ["has reconnected without its age", [started("other", 61)], [lost, left(other, 60.5)]],
+    ["came later, but has closed", [other], [lost, left(started("new", 61), 62, true)]],
+    ["watches another prefix", [started("new", 61, { prefixes: ["shop/eu/"] })], [lost]],
+    ["does not report", [started("new", 61, { state: "unknown" })], [lost]],
+    ["replaces a client that closed", [started("new", 61)], [lost, left(other, 60.5, true)]],
+    [
+      "has the name of another lost client",
+      [started("other", 61, { id: "new" })],
+      [lost, left(other, 59)],
+    ],
+  ])("is awaited if the other client %s", (_, items, departed) => {
+    expect(awaited(items, departed)).toEqual(["old"]);
+  });
+
+  test("is still awaited after its node has forgotten it", () => {
+    const tracker = new ClientTracker();
+    awaited([other], [lost], tracker);
+    expect(awaited([other], [], tracker)).toEqual(["old"]);
+  });
+
+  test("is not awaited once it has closed, although it was behind", () => {
+    const tracker = new ClientTracker();
+    expect(awaited([{ ...old, state: "behind" }, other], [], tracker)).toEqual(["old"]);
+    expect(awaited([other], [left(old, 60, true)], tracker)).toEqual([]);
+  });
+});
+
 const problem = (status: number, code: string) => ({
   type: `urn:keyhold:problem:${code}`,
   title: code,
@@ -78,12 +146,15 @@ const problem = (status: number, code: string) => ({
   detail: `It is ${code}.`,
 });
 
-/** Runs the command against a node that sends `responses` in order, and then repeats the last. */
+/** Runs the command against a node without keys that sends `responses` in order, and then repeats the last. */
 async function clients(line: string, ...responses) {
   const queries: object[] = [];
   const server = createServer(({ url }, response) => {
-    queries.push(Object.fromEntries(new URL(url, "http://node").searchParams));
-    const body = responses.length > 1 ? responses.shift() : responses[0];
+    const { pathname, searchParams } = new URL(url, "http://node");
+    const isList = pathname === "/v1/clients";
+    if (isList) queries.push(Object.fromEntries(searchParams));
+    const next = () => (responses.length > 1 ? responses.shift() : responses[0]);
+    const body = isList ? next() : { items: [], revision: 7, cursor: null };
     if (body === "silence") return;
     response.writeHead(body.status ?? 200, { "content-type": "application/json" });
     response.end(JSON.stringify(body));

@@ -3,7 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterStatus } from "../../../../openapi/client/index.ts";
-import { defaultEndpoints, resolveConnection } from "../../../../src/cli/cluster/connection.ts";
+import {
+  clusterVariables,
+  defaultEndpoints,
+  resolveConnection,
+} from "../../../../src/cli/cluster/connection.ts";
 import { contextsFile, readContexts, writeContexts } from "../../../../src/cli/cluster/contexts.ts";
 import { findingsOf } from "../../../../src/isomorphic/doctor/findings.ts";
 import {
@@ -36,14 +40,80 @@ describe("connection settings", () => {
     };
     expect(found({})).toBe("http://p");
     expect(found({}, { KEYHOLD_CONTEXT: "test" })).toBe("http://t");
-    expect(found({}, { KEYHOLD_CONTEXT: "test", KEYHOLD_ENDPOINTS: "http://a, http://b" })).toBe(
+    expect(found({}, { KEYHOLD_CONTEXT: "-", KEYHOLD_ENDPOINTS: "http://a, http://b" })).toBe(
       "http://a,http://b",
     );
     expect(found({ context: "test" }, { KEYHOLD_ENDPOINTS: "http://a" })).toBe("http://t");
-    expect(found({ context: "test", endpoints: ["http://f"] })).toBe("http://f");
+    expect(found({ context: "test", endpoints: ["http://f"] })).toContain("pass only one");
+    expect(found({ endpoints: ["http://f"] })).toBe("http://f");
     expect(found({ context: "toString" })).toBe(
       "context toString does not exist; known contexts: prod, test",
     );
+  });
+
+  describe("with saved contexts", () => {
+    const contexts = {
+      prod: { endpoints: ["http://p1:7001", "http://p2:7001"], token: "of-prod", ca: "/prod.crt" },
+      local: { endpoints: ["http://localhost:7001"] },
+      routed: { endpoints: ["https://proxy/staging"] },
+    };
+    const resolved = (flags: Parameters<typeof resolveConnection>[0], variables: object) =>
+      resolveConnection(flags, { XDG_CONFIG_HOME: directory, ...variables });
+    beforeEach(() =>
+      writeContexts(contextsFile({ XDG_CONFIG_HOME: directory }), { current: "prod", contexts }),
+    );
+
+    test.each([
+      ["", "http://s1:7001", "the current context, prod"],
+      ["", "http://p1:7002", "the current context, prod"],
+      ["local", "http://p1:7001", "KEYHOLD_CONTEXT, local"],
+      ["routed", "https://proxy/prod", "KEYHOLD_CONTEXT, routed"],
+    ])("KEYHOLD_CONTEXT=%s conflicts with %s, unless a flag decides", (name, urls, chosen) => {
+      const variables = { KEYHOLD_CONTEXT: name, KEYHOLD_ENDPOINTS: urls };
+      expect(resolved({}, variables)).toEqual({
+        ok: false,
+        error: expect.stringContaining(`KEYHOLD_ENDPOINTS and ${chosen}, name different clusters`),
+      });
+      expect(resolved({ context: "prod" }, variables).ok).toBe(true);
+      expect(resolved({ endpoints: [urls] }, variables).ok).toBe(true);
+    });
+
+    test.each([
+      ["", "http://p2:7001,http://p1:7001"],
+      ["", "http://P2:7001/"],
+      ["", "http://p3:7001,http://p2:7001"],
+      ["local", "http://127.0.0.1:7001"],
+    ])("KEYHOLD_CONTEXT=%s agrees with %s", (name, urls) => {
+      expect(resolved({}, { KEYHOLD_CONTEXT: name, KEYHOLD_ENDPOINTS: urls })).toMatchObject({
+        value: { endpoints: urls.split(",") },
+      });
+    });
+
+    test("KEYHOLD_ENDPOINTS works where the contexts cannot be read", () => {
+      writeFileSync(join(directory, "file"), "");
+      const variables = { XDG_CONFIG_HOME: join(directory, "file"), KEYHOLD_ENDPOINTS: "http://a" };
+      expect(resolved({}, variables)).toMatchObject({ value: { endpoints: ["http://a"] } });
+    });
+
+    test.each([
+      [{ endpoints: ["http://u:pw@x"], ca: "/x.crt" }, "of-variable"],
+      [{ context: "prod" }, "of-prod"],
+      [{ context: "local" }, "of-variable"],
+    ])("a program inherits the cluster of %j", (flags, token) => {
+      const outer = {
+        KEYHOLD_ENDPOINTS: "http://other",
+        KEYHOLD_CA_FILE: "/other.crt",
+        KEYHOLD_TOKEN: "of-variable",
+      };
+      const parent = resolved(flags, outer);
+      if (!parent.ok) throw new Error(parent.error);
+      const variables = clusterVariables(parent.value);
+      expect(resolved({}, { ...outer, ...variables })).toEqual({
+        ok: true,
+        value: { ...parent.value, token, from: "KEYHOLD_ENDPOINTS" },
+      });
+      expect(JSON.stringify(variables)).not.toContain(token);
+    });
   });
 
   test("a context has its own CA, the variable applies to plain endpoints, and --ca overrides both", () => {

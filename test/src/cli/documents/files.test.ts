@@ -29,6 +29,14 @@ describe("a value on the command line", () => {
     ['{"a":[1]}', { a: [1] }],
     ["a b", "a b"],
     ["", ""],
+    ["1.5", 1.5],
+    ["0.50", new ExactNumber("0.50")],
+    ["2.0", new ExactNumber("2.0")],
+    ["1e6", new ExactNumber("1e6")],
+    ["1234e+56", new ExactNumber("1234e+56")],
+    ['"1234e56"', "1234e56"],
+    ["0234e56", "0234e56"],
+    ["1.10.2", "1.10.2"],
   ])("%s", (text, value) => {
     expect(typedArgument(text)).toEqual({ ok: true, value: { value } });
   });
@@ -41,6 +49,20 @@ describe("a value on the command line", () => {
       ok: true,
       value: { value, contentType: "application/json" },
     });
+  });
+
+  test.each([
+    ["1234e56", `Write '"1234e56"' for the text, or 1234e+56 for the number`],
+    ["3.10", `Write '"3.10"' for the text, or 3.1 for the number`],
+    ["K\uFFFDln", "is not UTF-8"],
+  ])("%s is rejected", (text, cause) => {
+    expect(typedArgument(text).error).toContain(cause);
+  });
+
+  test("a hash is rejected in a pipe too, but not in a JSON file", () => {
+    const bytes = Buffer.from("1234e56\n");
+    expect(verbatimFile("-", bytes, undefined).error).toContain("may be text or a number");
+    expect(verbatimFile("a.json", bytes, undefined).ok).toBe(true);
   });
 
   test("malformed JSON is rejected", () => {
@@ -188,13 +210,14 @@ describe("an export", () => {
   });
 
   test("as .env quotes what needs it, and names a value that it cannot hold", () => {
-    const items = [item("a/db/port", 80), item("a/http_proxy", "a #b\nc"), item("a/Q", `it's "x"`)];
+    const items = [item("a/db/port", 80), item("a/http_proxy", "a #b\nc"), item("a/Q", "it's")];
     expect(documentText(origin, items, { format: "env" })).toBe(
-      "DB_PORT=80\nhttp_proxy='a #b\nc'\nQ=`it's \"x\"`\n",
+      "DB_PORT=80\nhttp_proxy='a #b\nc'\nQ=\"it's\"\n",
     );
-    expect(documentText(origin, [item("a/Q", "a\r")], { format: "env" })).toContain(
-      "a/Q has a carriage return",
-    );
+    for (const value of ["a\r", `it's "x"`])
+      expect(documentText(origin, [item("a/Q", value)], { format: "env" })).toContain(
+        "a/Q has a carriage return",
+      );
   });
 
   test("of release 0.1 keeps a stored field named <<, and is marked as having respelled numbers", () => {

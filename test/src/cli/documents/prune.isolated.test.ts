@@ -78,15 +78,10 @@ test.each([
   ["a key that lost its indentation", "app/b: 1\n", "app/b"],
   ["a misspelled section", "others:\n  app/b: {contentType: text/plain, value: x}\n", "others"],
   ["a section that is a list", "other:\n  - app/b: {contentType: text/plain, value: x}\n", "other"],
-])(
-  "an export with %s is not pruned, and gets a warning without --prune",
-  async (_, body, field) => {
-    expect(await planExport(body, { prune: true })).toEqual({ exit: "usage" });
-    printed = "";
-    expect((await planExport(body, {})).plan.steps).toEqual([]);
-    expect(printed).toContain(`field ${field},`);
-  },
-);
+])("an export with %s is rejected", async (_, body, field) => {
+  expect(await planExport(body, {})).toEqual({ exit: "usage" });
+  expect(printed).toContain(`field ${field},`);
+});
 
 test("a key that was removed from an export is pruned", async () => {
   const { plan } = await planExport("other:\n", { prune: true });

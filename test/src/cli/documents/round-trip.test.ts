@@ -202,7 +202,7 @@ test.skipIf(lacks("bash", "zsh")).each([
     const item = { key: "p/V", value, contentType: "application/json" } as ConfigItem;
     const { bytes, messages } = exported([item], { format, layout: "flat" });
     if (format === "sh") expect(messages).toEqual([]);
-    if (bytes === undefined || messages.some((message) => message.includes("a shell would"))) {
+    if (bytes === undefined) {
       expect(messages.at(-1)).toContain("p/V");
       continue;
     }

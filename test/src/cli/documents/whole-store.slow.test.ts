@@ -373,11 +373,12 @@ test("a store above the limit on policies still takes keys and the delete of a p
   expect(policyCountError(stored, [steps])).toBeUndefined();
 });
 
-test("a file that is checked twice gets each warning once", async () => {
+test("a file that cannot be checked against its own schema is not written", async () => {
   const { write } = await startStore();
   const rules = { "_policies/prod/": { keysMax: 99 }, "_schemas/prod/": { type: "strng" } };
-  const { stderr } = await write("apply", { ...rules, ...many });
-  expect(stderr.match(/Warning: cannot check the file/g)).toHaveLength(1);
+  const { status, stderr } = await write("apply", { ...rules, ...many });
+  expect([status, stderr]).toEqual([2, expect.stringContaining("Nothing was written.")]);
+  expect(stderr.match(/cannot be checked against this schema/g)).toHaveLength(1);
 });
 
 test("an export warns from the first byte that an import would not read", () => {

@@ -185,7 +185,7 @@ test("each step of a request has the rollout that it proposes", async () => {
   const changes = [{ key: "y/flag", value: 2 }];
   const rollout = { steps: [{ percent: 5, forMs: 60_000 }, { percent: 50 }] };
   const first = await must(requests.propose(changes, { rollout }));
-  const plain = await must(requests.amend(first, changes));
+  const plain = await must(requests.amend(first, changes, { keepRollout: false }));
   await must(
     admin.config.requests.approve(await must(requests.amend(plain, changes, { rollout }))),
   );

@@ -60,32 +60,26 @@ describe.each(samples)("%s", (name, text, values) => {
     ["CR line ends", text.replaceAll("\n", "\r")],
     ["UTF-16LE", utf16(`\uFEFF${text}`)],
     ["UTF-16BE", utf16(`\uFEFF${text}`).swap16()],
-    ["UTF-16LE without a byte order mark", utf16(text)],
   ])("is read from %s", (_, content) => {
     expect(read(name, content)).toEqual({ values, warnings: [] });
   });
 
-  test("is read from Windows-1252, with a warning", () => {
-    expect(read(name, Buffer.from(text, "latin1"))).toEqual({
-      values,
-      warnings: [expect.stringContaining("Windows-1252")],
-    });
+  test("is rejected in an encoding that would have to be guessed", () => {
+    const error = expect.stringContaining("Save it as UTF-8");
+    expect(read(name, utf16(text))).toEqual({ error });
+    expect(read(name, Buffer.from(text, "latin1"))).toEqual(
+      name === "a.properties" ? { values, warnings: [] } : { error },
+    );
   });
 });
 
 test("a .env file gives the values that Node.js gives", () => {
-  const text = 'A=b#c\nB=\'x\\ny # z\'\nC=`it\'s "x"`\nD=\nE=a=b\nF=$A\nA_2="1\n2"\nE=last\n';
-  expect(read("web.env", text)).toEqual({
-    values: { ...parseEnv(text) },
-    warnings: [
-      expect.stringContaining("# in the value of A"),
-      expect.stringContaining("sets E again"),
-    ],
-  });
+  const text =
+    'A=b #c#d\nB=\'x\ny#z\'\nC=`it\'s "x"`\nD=\nE=a=b\nF=$A\nA_2="1\n2"\nE=last\nG= # none\n';
+  expect(read("web.env", text)).toEqual({ values: { ...parseEnv(text) }, warnings: [] });
 });
 
 test.each([
-  ["a.env", Uint8Array.of(65, 61, 0x80, 0x35), { A: "€5" }],
   [
     "a.yml",
     "a: 007\nb: +49\nc: 1.10\nd: 12e5\n010: no\ne: 2024-01-15",
@@ -105,7 +99,7 @@ test.each([
   ["a.json", "a: 1", { a: 1 }],
   ["-", "{a: 1}", { a: 1 }],
   ["a.yaml", '{\n  // c\n  "a": 1\n}', { a: 1 }],
-  ["my.cnf", "[a]\nb=1 ; c", { a: { b: "1" } }],
+  ["my.cnf", "[a]\nb=1  ; c", { a: { b: "1" } }],
   [
     "a.yaml",
     `${configMap}binaryData: {B: AP8=}\n---\napiVersion: v1\nkind: Service`,
@@ -146,15 +140,26 @@ test.each([
     "my.cnf",
     "[mysqld]\nport=1\nskip-name-resolve # see: DNS\n  quick\nquick",
     { mysqld: { port: "1", "skip-name-resolve": "true", quick: "true" } },
-    ["skip-name-resolve without a value in line 3", "line 4", "line 5"],
+    [],
   ],
   [
-    "my.cnf",
-    "!includedir /etc/d/\n[a]\nb=1\n!include /etc/c.cnf\n  c=2",
-    { a: { b: "1", c: "2" } },
-    ["other files in line 1", "other files in line 4"],
+    "a.ini",
+    'a = 128M  ; limit\nb = x y   ; aligned\nf = /tmp/x\t; log\nc = "x ; y"\nd = p\n  q>=1\n  r==2\ne =\n  A=1',
+    { a: "128M", b: "x y", f: "/tmp/x", c: "x ; y", d: "p\nq>=1\nr==2", e: "\nA=1" },
+    [],
   ],
-  ["a.ini", "a =\n  [1, 2]\nb = 3", { a: "\n[1, 2]", b: "3" }, ["indented line 2"]],
+  [
+    "a.yml",
+    "a: [1e6, 1e-5, 1234e+56, '1234e56', 0x1F, .5, 1.10]\nb: 10\u00a0km",
+    {
+      a: [exact("1e6"), exact("1e-5"), exact("1234e+56"), "1234e56", 31, 0.5, exact("1.10")],
+      b: "10\u00a0km",
+    },
+    [],
+  ],
+  ["a.json", '{"a": 1234e56}', { a: exact("1234e56") }, []],
+  ["a.properties", 'a=1\na="2"\nb=x\\:\\y\nc=1\u00a0m', { a: '"2"', b: "x:y", c: "1\u00a0m" }, []],
+  ["a.ini", "a =\n  [1, 2]\nb = 3", { a: "\n[1, 2]", b: "3" }, []],
   [
     "a.ini",
     "[DEFAULT]\na = 1\n[s]\nb = %(a)s",
@@ -200,6 +205,22 @@ test.each([
   [".env", "A=1\nPORT\n", "invalid line 2"],
   [".env", 'A="x\nB=1\n', 'no closing " for the value of A'],
   [".env", 'A="x\\"y"', "A quote cannot be escaped"],
+  [".env", "A=1\nPASSWORD=abc#123", "# in the value of PASSWORD in line 2"],
+  [".env", "COLOR=#fff", "# in the value of COLOR"],
+  ["a.yml", "a: {sha: 1234e56}", "1234e56, which may be text or a number"],
+  ["a.yml", "db:\n\u00a0\u00a0host: a", "no-break space in line 2"],
+  ["a.yml", "db:\n  host:\u00a0a", "no-break space in line 2"],
+  ["a.properties", "a\u00a0= 1", "no-break space"],
+  ["a.properties", Uint8Array.of(65, 61, 0x80, 0x35), "Save it as UTF-8"],
+  ["a.ini", "password = abc ;def", "; or # in the value of password in line 1"],
+  ["a.ini", "command = cd x ; make", "; or # in the value of command"],
+  ["a.ini", "command = /bin/a ; /bin/b", "; or # in the value of command"],
+  ["a.ini", "ports = 80 ; 443", "; or # in the value of ports"],
+  ["a.ini", "separator = ;", "; or # in the value of separator"],
+  ["a.ini", "a = 1\n  b = 2", "indented line 2"],
+  ["a.ini", "a = 1\n  [b]", "indented line 2"],
+  ["my.cnf", "[a]\nb=1\n!includedir /etc/d/", "includes other files in line 3"],
+  ["-", etcd({ kvs: [{ key: base64("a") }] }), "without --keys-only"],
   ["a.json", '{"a": tru}', "not valid JSON: invalid symbol in line 1"],
   ["a.json", '{"a": 1,\n"a": 2}', "repeats a in line 2"],
   ["a.json", "{a:1}", "no value for a:1"],
@@ -224,7 +245,7 @@ test.each([
   ["a.properties", "<<<<<<< HEAD\na=1\n=======\na=2\n>>>>>>> b\n", "merge conflict"],
   ["-", "A=1", "Pass --format"],
   ["-", etcd({ kvs: [], more: true }), "without --limit"],
-  ["a.env", Buffer.concat([Buffer.from("A=ö\nB="), Uint8Array.of(0xf6)]), "mixes encodings"],
+  ["a.env", Buffer.concat([Buffer.from("A=ö\nB="), Uint8Array.of(0xf6)]), "Save it as UTF-8"],
   ["a.env", Uint8Array.of(65, 61, 0xcf, 0xf0, 0xe8, 0xe2), "Save it as UTF-8"],
 ])("case %#: %s is rejected with its cause", (name, content, cause) => {
   expect(read(name, content).error).toContain(cause);
