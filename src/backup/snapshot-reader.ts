@@ -18,8 +18,6 @@ export type Contents = {
   readonly valueBytes: number;
   readonly heldLocks: number;
   readonly leases: number;
-  /** The longest TTL of a lease, or 0. */
-  readonly ttlMsMax: number;
   /** The number of rows in each table but `config`. Empty unless it is a full snapshot. */
   readonly rows: Readonly<Record<string, number>>;
   /** The time of the latest write in ISO 8601, or null if there are no keys. */
@@ -230,7 +228,6 @@ function withLine(
       valueBytes: 0,
       heldLocks: 0,
       leases: 0,
-      ttlMsMax: 0,
       rows: {},
       lastWriteAt: null,
     };
@@ -243,7 +240,6 @@ function withLine(
       return {
         ...before,
         leases: before.leases + 1,
-        ttlMsMax: Math.max(before.ttlMsMax, line.ttlMs),
       };
     case "row":
       return {

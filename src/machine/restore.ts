@@ -21,7 +21,7 @@ import {
 } from "./state/keys.ts";
 import { beforeHello, readMeta } from "./state/meta.ts";
 import type { TableName, TableReader, Tables, TableWriter } from "./state/tables.ts";
-import type { LockRecord, Revision } from "./types.ts";
+import type { LockDelay, LockRecord, Revision } from "./types.ts";
 import { clusterVersionSupported } from "./versions.ts";
 
 export type NewStore = {
@@ -141,11 +141,26 @@ function delayLock(draft: Draft, name: string, { holders, delay }: LockRecord): 
     const deadlineMs = toClusterTimeMs(meta.clusterTimeMs + ttlMs + (hold.lockDelayMs ?? 0) + 1);
     if (deadlineMs > (longest?.deadlineMs ?? 0)) longest = { deadlineMs, hold };
   }
-  if (longest === undefined) return;
+  if (longest !== undefined) startDelay(draft, name, longest);
+}
+
+/** For a state that was built from a snapshot with keys only, and so has no locks of its own. */
+export function* restoreDelays(
+  tables: TableWriter,
+  delays: ReadonlyMap<string, LockDelay>,
+): Generator<void, void> {
+  const draft = newDraft(tables);
+  for (const [name, delay] of delays) {
+    startDelay(draft, name, delay);
+    yield tables.put("meta", metaKey, { ...draft.meta });
+  }
+}
+
+function startDelay(draft: Draft, name: string, delay: LockDelay): void {
   dropDelay(draft, name);
-  writeLock(draft, name, { ...readLock(tables, name), delay: longest });
-  putDeadline(draft, delayDeadlineKey(longest.deadlineMs, name));
-  meta.delayCount = (meta.delayCount ?? 0) + 1;
+  writeLock(draft, name, { ...readLock(draft.tables, name), delay });
+  putDeadline(draft, delayDeadlineKey(delay.deadlineMs, name));
+  draft.meta.delayCount = (draft.meta.delayCount ?? 0) + 1;
 }
 
 /** Seeks each row anew, so that the table may change between two rows. */

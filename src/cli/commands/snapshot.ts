@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { setExit, withClusterFlags } from "../cluster/session.ts";
 import {
   keyFileOption,
@@ -66,7 +66,13 @@ export function defineSnapshot(command: Command): void {
     )
     .option(
       "--delay-locks",
-      "keep each lock that was held unavailable for its TTL, in case its holder is still working",
+      "keep each lock that was held unavailable for its TTL, in case its holder is still working (default)",
+    )
+    .addOption(
+      new Option(
+        "--free-locks",
+        "free all locks at once, because their holders are known to have stopped",
+      ).conflicts("delayLocks"),
     )
     .addOption(
       keyFileOption(

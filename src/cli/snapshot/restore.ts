@@ -25,7 +25,7 @@ import { warnOfLaterBackups } from "./later-backups.ts";
 import { removeOnSignal } from "./remove-on-signal.ts";
 
 export type RestoreFlags = SourceFlags &
-  NewClusterFlags & { readonly to: string; readonly members: string; readonly delayLocks?: true };
+  NewClusterFlags & { readonly to: string; readonly members: string; readonly freeLocks?: true };
 export type VerifyFlags = SourceFlags & { readonly tempDir?: string };
 
 const keysOnly = "keys only, without tokens, roles, jobs, history or the audit log";
@@ -92,13 +92,8 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
   if (!members.ok) return fail("usage", `--members: ${members.error}`);
   const snapshot = await open(file, flags);
   if (typeof snapshot === "string") return snapshot;
-  const { head, keys, leasedKeys, ttlMsMax } = snapshot;
-  const delaysLocks = flags.delayLocks === true;
-  if (delaysLocks && head.rowFormat === undefined)
-    return fail(
-      "usage",
-      `--delay-locks needs a full snapshot, but ${snapshot.url} has ${keysOnly}`,
-    );
+  const { head, keys, leasedKeys } = snapshot;
+  const delaysLocks = flags.freeLocks !== true;
   try {
     const wallTimeMs = Date.now();
     const floors = { known: head.revision, above: flags.revisionAbove, wallTimeMs };
@@ -124,10 +119,6 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
     await warnOfLaterBackups(head, [snapshot.location], s3SettingsFrom(flags));
     say(takeOverAdvice(storeId, head.storeId));
     if (head.rowFormat === undefined) say(`The snapshot has ${keysOnly}.`);
-    if (snapshot.heldLocks > 0 && !delaysLocks)
-      say(
-        `All locks are free. Their holders may work for ${ttlMsMax / 1000} s after the old cluster stopped, so start the nodes no sooner.`,
-      );
     return "ok";
   } catch (error) {
     if (error instanceof DirectoryExists)

@@ -150,6 +150,29 @@ test("a full snapshot has the readable lines of keys, locks and leases", () => {
   ]);
 });
 
+test("a snapshot with keys only delays its held and its delayed locks", async () => {
+  const machine = newStore();
+  machine.do(make.acquire("held", { ttlMs: 7_000 }));
+  const full = snapshotOf(machine).flatMap((text) => text.trim().split("\n"));
+  const lines = [
+    ...full.map((line) => JSON.parse(line)).filter(({ kind }) => !["row", "end"].includes(kind)),
+    { kind: "lock", name: "delayed", holders: [], delayMs: 300, queueLength: 0, queue: [] },
+  ].map((line) => `${JSON.stringify({ ...line, rowFormat: undefined })}\n`);
+  const sha256 = createHash("sha256").update(lines.join("")).digest("hex");
+  const end = JSON.stringify({ kind: "end", lines: lines.length, sha256 });
+  const snapshot = await checked(Buffer.from(`${lines.join("")}${end}\n`));
+
+  const { locks, deadlines, meta } = await restoredTables(snapshot);
+  expect(locks).toMatchObject({
+    held: { holders: [], delay: { deadlineMs: 7_001, hold: { fence: 1 } } },
+    delayed: { holders: [], delay: { deadlineMs: 301 } },
+  });
+  expect(Object.keys(deadlines)).toHaveLength(2);
+  expect(meta.state).toMatchObject({ clusterTimeMs: 0, delayCount: 2 });
+  // It compares the bytes of the rows with the count.
+  expect((await verifyByRestoring(snapshot, memoryDirectory())).get("locks")).toBe(2);
+});
+
 // Both files were written by `keyhold snapshot save` of fa7984d, the first release with that
 // command.
 test.each([
@@ -169,7 +192,7 @@ test.each([
     schemasRevision: revision,
     policies: [{ prefix: "full/" }],
   });
-  expect(locks).toEqual({});
+  expect(locks).toMatchObject({ job: { holders: [], delay: { deadlineMs: 600_001 } } });
 });
 
 test("a trial restore finds a missing row behind a correct checksum, and leaves no file", async () => {

@@ -34,7 +34,6 @@ test.each([
     valueBytes: 5,
     heldLocks: 1,
     leases: 1,
-    ttlMsMax: 7_000,
     rows: { locks: 1 },
   });
 });

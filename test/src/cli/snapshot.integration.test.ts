@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { withStoppedNode } from "../../../src/backup/stopped-node.ts";
 import { at } from "../../../src/base/assert.ts";
 import { type Call, call, type Reply } from "../../cluster/rest.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
@@ -11,6 +12,7 @@ import { keyholdMain } from "../../kit/test-node.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { until } from "../../kit/until.ts";
 import { newStore, snapshotOf } from "../backup/saved-store.ts";
+import { make } from "../machine/machine-fixture.ts";
 import { type Ended, keyhold as run } from "./command.ts";
 
 let directory = "";
@@ -230,11 +232,14 @@ describe("a cluster is saved, lost and restored", transcript, () => {
       ]);
 
       const [holder] = lockBefore.body["holders"] as readonly { readonly fence: number }[];
-      const taken = await ask({
-        method: "POST",
-        path: "/v1/locks/job/acquire",
-        json: { ttlMs: 60_000 },
-      });
+      const acquire = (name: string) =>
+        ask({
+          method: "POST",
+          path: `/v1/locks/${name}/acquire`,
+          json: { ttlMs: 60_000, waitMs: 0 },
+        });
+      expect((await acquire("job")).body["code"]).toBe("lock_held");
+      const taken = await acquire("other");
       expect(taken.body["fence"]).toBeGreaterThan(holder?.fence ?? Number.NaN);
       const again = await snapshot("restore", "live", "--to", "again", "--members", membersOf(old));
       expect(Number(/revision (\d+)/.exec(again.stderr)?.[1])).toBeGreaterThan(
@@ -273,6 +278,24 @@ describe("a cluster is saved, lost and restored", transcript, () => {
       await Promise.all([...nodes, newcomer].map((node) => node.kill()));
     }
   }, 120_000);
+});
+
+test.each([
+  [[], ["job"]],
+  [["--delay-locks"], ["job"]],
+  [["--free-locks"], []],
+])("an offline restore with %j delays the locks %j", async (flags, delayed) => {
+  const [machine, file] = [newStore(), join(temporaryDirectory(), "store.keyhold")];
+  machine.do(make.acquire("job"));
+  writeFileSync(file, snapshotOf(machine).join(""));
+
+  const members = "n1=http://127.0.0.1:7101|http://127.0.0.1:7001";
+  const args = ["snapshot", "restore", file, "--to", `${file}.restored`, "--members", members];
+  expect(await run([...args, ...flags])).toMatchObject({ status: 0 });
+  const locks = await withStoppedNode(`${file}.restored/n1`, undefined, async ({ tables }) =>
+    [...tables.range("locks", {})].map(([name]) => name),
+  );
+  expect(locks).toEqual(delayed);
 });
 
 test("an offline restore warns of a later backup in KEYHOLD_BACKUP_TO", async () => {
