@@ -38,10 +38,19 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
   const keys = masterKeysOf(flags);
   if (!keys.ok) return fail("usage", keys.error);
   const request = { isStale: flags.stale === true, timeoutMs: flags.timeout, tls: tls.value };
-  let download = await fetchSnapshot(connection, { ...request, isFull: flags.keysOnly !== true });
-  const isDenied = !download.ok && download.error.code === "permission_denied" && !flags.keysOnly;
-  if (isDenied) download = await fetchSnapshot(connection, { ...request, isFull: false });
+  const isFull = flags.keysOnly !== true;
+  const download = await fetchSnapshot(connection, { ...request, isFull });
+  if (!download.ok && download.error.code === "permission_denied" && isFull)
+    return fail(
+      "denied",
+      "no snapshot was saved: a full snapshot requires reading everything and managing identity, as the role admin allows. " +
+        "Use such a token, or pass --keys-only to omit tokens, roles, jobs, history and the audit log",
+    );
   if (!download.ok) return failWith("snapshot download", download.error);
+  const { endpoint, body } = download.value;
+  const checkHead = async (head: SnapshotHead) => {
+    if (keys.value === undefined) await checkClearText(head, client, endpoint);
+  };
   const draft = `${file}.${process.pid}.part`;
   let handle: FileHandle | undefined;
   // A reader that closes the pipe ends the process at once, and has no complete backup then.
@@ -50,7 +59,7 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
   try {
     handle = isPiped ? undefined : await open(draft, "wx", 0o600);
     const reader = readSnapshot({ isCopy: true });
-    const chunks = verifiedBy(reader, chunksOf(download.value));
+    const chunks = verifiedBy(reader, chunksOf(body), checkHead);
     for await (const chunk of keys.value === undefined ? chunks : encryptStream(chunks, keys.value))
       await (handle === undefined ? writeOutput(chunk) : handle.writeFile(chunk));
     const contents = reader.end();
@@ -63,15 +72,12 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
     say(
       `${isPiped ? "Standard output" : file}: ${summaryOf(contents)} ${keys.value === undefined ? "Not encrypted" : `Encrypted with key ${keys.value.keyId}`}.`,
     );
-    if (isDenied)
-      say(
-        "Warning: it has the keys only, without tokens, roles, jobs, history or the audit log. A full snapshot requires reading everything and managing identity, as the role admin allows.",
-      );
     if (request.isStale) say(await staleWarning(client, connection.endpoints, contents.head));
     return "ok";
   } catch (error) {
     await handle?.close().catch(() => undefined);
     await rm(draft, { force: true }).catch(() => undefined);
+    if (error instanceof KeyNeeded) return fail("usage", `no snapshot was saved: ${error.message}`);
     if (error instanceof DownloadInterrupted || error instanceof InvalidSnapshot) {
       const why =
         "the node closed the connection or went down; check its log. A busy cluster drops snapshot downloads that are too slow";
@@ -82,6 +88,33 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
     cancelRemoval?.();
   }
 });
+
+class KeyNeeded extends Error {
+  override readonly name = "KeyNeeded";
+}
+
+/** Rejects with KeyNeeded unless the cluster is known to keep its own data in clear text. */
+async function checkClearText(
+  head: SnapshotHead,
+  client: KeyholdClient,
+  endpoint: string,
+): Promise<void> {
+  const advice = "Pass the cluster's key with --encryption-key-file or KEYHOLD_ENCRYPTION_KEY_FILE";
+  let requires: readonly string[] | undefined = head.requires;
+  // A node before 2.0.0 says it only in its status.
+  if (requires === undefined) {
+    const status = await client.cluster.status({ endpoint });
+    if (!status.ok)
+      throw new KeyNeeded(
+        `cannot find out whether the cluster is encrypted, because its status is unavailable (${status.error.code}). ${advice}, or use a token with read:cluster`,
+      );
+    requires = status.value.clusterRequires;
+  }
+  if (requires?.includes("encryption"))
+    throw new KeyNeeded(
+      `the cluster is encrypted at rest, and the file would be in clear text. ${advice}`,
+    );
+}
 
 /** Resolves once the pipe has taken `chunk`. A failed write ends the process. */
 function writeOutput(chunk: Uint8Array | string): Promise<void> {
@@ -129,12 +162,15 @@ async function* chunksOf(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Ar
   }
 }
 
+/** Yields nothing beyond the first line before `checkHead` has resolved. */
 async function* verifiedBy(
   reader: SnapshotReader,
   chunks: AsyncIterable<Uint8Array>,
+  checkHead: (head: SnapshotHead) => Promise<void>,
 ): AsyncIterable<Uint8Array> {
   for await (const chunk of chunks) {
-    reader.take(chunk);
+    const [line] = reader.take(chunk);
+    if (line?.kind === "keyhold") await checkHead(line);
     yield chunk;
   }
 }

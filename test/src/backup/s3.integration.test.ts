@@ -283,15 +283,13 @@ describe.skipIf(lacks("minio"))("with MinIO", () => {
     await ok(admin.config.put("pool", 2));
 
     const endpoints = { KEYHOLD_ENDPOINTS: cluster.urls.join() };
-    const limited = await keyhold(["snapshot", "save", "keys"], {
+    const limited = await keyhold(["snapshot", "save", "keys", "--keys-only"], {
       cwd: directory,
-      env: { ...endpoints, KEYHOLD_TOKEN: appToken },
+      env: { ...env, ...endpoints, KEYHOLD_TOKEN: appToken },
     });
-    expect(limited).toMatchObject({
-      status: 0,
-      stderr: expect.stringContaining("it has the keys only"),
-    });
-    expect(readFileSync(join(directory, "keys"), "utf8")).not.toContain('"kind":"row"');
+    expect(limited).toMatchObject({ status: 0 });
+    const inspected = await keyhold(["snapshot", "inspect", "keys"], { cwd: directory, env });
+    expect(inspected.stdout).toContain("keys only");
 
     const { leaderId } = await ok(admin.cluster.status());
     await cluster.nodes.find(({ id }) => id === leaderId).kill();
