@@ -5,6 +5,7 @@
 //     keyhold-20261226T225600123Z-STORE-rREVISION.snapshot.verified   written after the backup was read back
 //     keyhold-20261226T225600123Z-STORE-rREVISION.snapshot.confirmed  written after a majority agreed with the state in it
 //     keyhold-20261226T225600123Z-STORE-rREVISION.snapshot.extra      written before `.verified`, for a backup outside the schedule
+//     keyhold-20261226T225600123Z-STORE-rREVISION.snapshot.index-N    written before `.verified`: the last log entry in the backup
 //     keyhold-restored-rREVISION                                      written before a restored store starts at that revision
 //
 // `lineage.ts` has the names that relate the stores to each other.
@@ -28,6 +29,8 @@ export type Backup = ListedBackup & {
   readonly bytes: number;
   readonly isConfirmed: boolean;
   readonly isExtra: boolean;
+  /** The last log entry that it includes. Releases before 2.0.0 did not record it. */
+  readonly logIndex?: number | undefined;
 };
 
 /**
@@ -43,6 +46,7 @@ const restorePattern = /^keyhold-restored-r(\d{1,16})$/;
 const verifiedSuffix = ".verified";
 const confirmedSuffix = ".confirmed";
 const extraSuffix = ".extra";
+const indexPattern = /^(.+\.snapshot)\.index-(\d{1,16})$/;
 
 export function openLocation(url: string, s3: S3Settings): Location {
   return url.startsWith("s3://") ? s3Location(url, s3) : directoryLocation(url);
@@ -56,12 +60,18 @@ export function backupName({
   return `${prefix}${new Date(createdAtMs).toISOString().replace(/[-:.]/g, "")}-${storeId}-r${revision}.snapshot`;
 }
 
-/** The revision decides, because the clocks of two leaders may differ. */
-export function newestFirst(
-  a: Pick<Backup, "revision" | "createdAtMs">,
-  b: Pick<Backup, "revision" | "createdAtMs">,
-): number {
-  return b.revision - a.revision || b.createdAtMs - a.createdAtMs;
+type Position = Pick<Backup, "storeId" | "revision" | "logIndex" | "createdAtMs">;
+
+/**
+ * The date decides last, because the clocks of two leaders may differ. A change of identity raises
+ * the log index, but not the revision.
+ */
+export function newestFirst(a: Position, b: Position): number {
+  const entries =
+    a.storeId === b.storeId && a.logIndex !== undefined && b.logIndex !== undefined
+      ? b.logIndex - a.logIndex
+      : 0;
+  return b.revision - a.revision || entries || b.createdAtMs - a.createdAtMs;
 }
 
 /** The backups of all stores, newest first, including those that are incomplete. */
@@ -79,6 +89,7 @@ export function parseCatalog(
   files: readonly { readonly name: string; readonly bytes?: number }[],
 ): Pick<Catalog, "names"> & { readonly backups: readonly Backup[] } {
   const names = new Set(files.map(({ name }) => name));
+  const indexes = new Map(indexMarksIn([...names]).map(({ name, logIndex }) => [name, logIndex]));
   const backups = files.flatMap(({ name, bytes = 0 }) => {
     const [, year, month, dayAndHour, minute, second, ms, storeId, revision] =
       backupPattern.exec(name) ?? [];
@@ -88,10 +99,18 @@ export function parseCatalog(
       isVerified: names.has(name + verifiedSuffix),
       isConfirmed: names.has(name + confirmedSuffix),
       isExtra: names.has(name + extraSuffix),
+      logIndex: indexes.get(name),
     };
     return [{ name, storeId, revision: Number(revision), createdAtMs, bytes, ...marks }];
   });
   return { backups: backups.sort(newestFirst), names: [...names] };
+}
+
+function indexMarksIn(names: readonly string[]) {
+  return names.flatMap((mark) => {
+    const [, name, logIndex] = indexPattern.exec(mark) ?? [];
+    return name === undefined ? [] : [{ mark, name, logIndex: Number(logIndex) }];
+  });
 }
 
 /**
@@ -105,6 +124,9 @@ export function essentialNames({ backups, names }: Catalog): readonly string[] {
   });
   return [
     ...names.filter(isLineageName),
+    ...indexMarksIn(names).flatMap(({ mark, name }) =>
+      kept.some((backup) => backup?.name === name) ? [mark] : [],
+    ),
     ...kept
       .filter((backup) => backup !== undefined)
       .flatMap(({ name, isVerified }) => (isVerified ? [name, name + verifiedSuffix] : [name])),
@@ -130,6 +152,24 @@ export function markConfirmed(location: Location, name: string): Promise<void> {
 
 export function markExtra(location: Location, name: string): Promise<void> {
   return location.write(name + extraSuffix, []);
+}
+
+export function markIndex(location: Location, name: string, logIndex: number): Promise<void> {
+  return location.write(`${name}.index-${logIndex}`, []);
+}
+
+/**
+ * Removes the index marks of a store's deleted backups. It is a step of its own, because a leader of
+ * 1.3.0 deletes backups without knowing these marks.
+ */
+export async function removeSpareIndexMarks(location: Location, storeId: string): Promise<void> {
+  const { names } = await readCatalog(location);
+  const present = new Set(names);
+  for (const { mark, name } of indexMarksIn(names))
+    if (!present.has(name) && name.includes(`-${storeId}-r`))
+      await location.remove(mark).catch((error: unknown) => {
+        if (!(error instanceof FileRetained)) throw error;
+      });
 }
 
 /** Keeps the file for inspection, but a restore no longer chooses it. */
@@ -230,8 +270,9 @@ export function findInCatalog(location: Location, catalog: Catalog, chosen: stri
   return { location, name, choice: warnings.join(". ") || undefined, rivals: undefined };
 }
 
-/** Between equal revisions the date decides, and a change of access raises no revision. */
-function futureWarning({ backups }: Catalog, name: string): string | undefined {
+/** Without a log index, the date decides between equal revisions. */
+function futureWarning({ backups, names }: Catalog, name: string): string | undefined {
+  if (indexMarksIn(names).some((each) => each.name === name)) return undefined;
   return backups.some((each) => each.name === name && isFromFuture(each.createdAtMs, Date.now()))
     ? "This backup is dated in the future, so another with the same revision may be newer, and have later revocations. To restore that one, name its file"
     : undefined;

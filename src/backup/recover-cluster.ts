@@ -3,10 +3,12 @@ import { join } from "node:path";
 import { assert } from "../base/assert.ts";
 import { own } from "../base/objects.ts";
 import { clusterIdOf, storeIdOf } from "../bootstrap/formation.ts";
+import { decodeCommand, mayBeOfKind } from "../codec/command-codec.ts";
 import { applyEntries } from "../machine/apply.ts";
 import { membersKey } from "../machine/state/keys.ts";
 import { readMeta, writeInitialState } from "../machine/state/meta.ts";
 import type { TableWriter } from "../machine/state/tables.ts";
+import { membersOf } from "../raft/index.ts";
 import { toLogIndex } from "../raft/types.ts";
 import type { Keyring } from "../security/encryption.ts";
 import { softwareVersion, VersionCheck } from "../service/version-check.ts";
@@ -79,6 +81,9 @@ export function recoverCluster(directory: string, plan: RecoveryPlan): Promise<S
     if (address === undefined || log.lastIndex === 0)
       throw unusable("has not received the cluster's data: use another node or a backup");
     const cluster = newCluster(plan.clusterName, [{ id: nodeId, ...address }]);
+    const former = requiredAuthentication(node)
+      ? { ...identity, hadAuthentication: true as const }
+      : identity;
     const state = new NewState();
     try {
       await state.begin({
@@ -98,7 +103,7 @@ export function recoverCluster(directory: string, plan: RecoveryPlan): Promise<S
       await state.convertTo({ ...cluster, revision, wallTimeMs, delaysLocks: plan.delaysLocks });
       await state.finish();
       rmSync(join(directory, peersFileName), { force: true });
-      writeMemberIdentity(directory, nodeId, cluster, identity);
+      writeMemberIdentity(directory, nodeId, cluster, former);
       return {
         ...survivor,
         recovered: {
@@ -155,10 +160,39 @@ function addressOf({ identity: { nodeId }, tables, log }: StoppedNode) {
 
 /** The voters of the last membership in a log, with the outgoing ones of a joint membership. */
 export function lastVoters(log: StoppedNode["log"]): readonly string[] {
+  const { voters, votersOutgoing } = lastMembership(log);
+  return [...voters, ...votersOutgoing];
+}
+
+/**
+ * Whether any member had authentication at the end of a survivor's log. The survivor itself may
+ * never have had it.
+ */
+export function requiredAuthentication({
+  log,
+  tables,
+}: Pick<StoppedNode, "log" | "tables">): boolean {
+  const published = new Map(
+    membersOf(lastMembership(log)).map((id) => [id, tables.get("nodes", id)?.protections]),
+  );
+  for (const { payload } of entriesAfter(log, readMeta(tables).appliedIndex)) {
+    if (payload.kind !== "command" || !mayBeOfKind(payload.command, "memberHello")) continue;
+    try {
+      const { body } = decodeCommand(payload.command);
+      if (body.kind === "memberHello" && published.has(body.id))
+        published.set(body.id, body.protections);
+    } catch {
+      // Apply skips this malformed command too.
+    }
+  }
+  return [...published.values()].some((has) => has?.includes("authentication"));
+}
+
+function lastMembership(log: StoppedNode["log"]) {
   let { membership } = log.base;
   for (const { payload } of entriesAfter(log, log.base.lastIncludedIndex))
     if (payload.kind === "membership") membership = payload.membership;
-  return [...membership.voters, ...membership.votersOutgoing];
+  return membership;
 }
 
 function* entriesAfter(log: StoppedNode["log"], index: number) {

@@ -10,7 +10,7 @@ import { awaitStoreStopped } from "../bootstrap/discovery.ts";
 import { SettingContradicted } from "../bootstrap/errors.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
 import type { BootstrapOptions } from "../bootstrap/ports.ts";
-import { checkRestart } from "../bootstrap/protections.ts";
+import { checkRestart, requireAll } from "../bootstrap/protections.ts";
 import { survivorMark } from "../bootstrap/restoring-founder.ts";
 import { toNodeId } from "../raft/types.ts";
 import type { Keyring } from "../security/encryption.ts";
@@ -18,7 +18,7 @@ import type { NodeSettings } from "../settings/settings.ts";
 import { finishSettingStoreAside, setStoreAside } from "../storage/former-member.ts";
 import { readIdentity } from "../storage/identity-file.ts";
 import { emptyHistory } from "../storage/incarnation-history.ts";
-import { lastVoters } from "./recover-cluster.ts";
+import { lastVoters, requiredAuthentication } from "./recover-cluster.ts";
 import { withOwnedNode } from "./stopped-node.ts";
 
 /**
@@ -47,15 +47,21 @@ export async function leaveLostStore(
   }
 
   checkRestart(former, settings);
-  const { end, voters } = await withOwnedNode(dataDir, masterKeys, async ({ log }) => ({
-    end: { storeId, term: log.term(log.lastIndex) ?? 0, index: log.lastIndex },
-    voters: lastVoters(log),
-  })).catch((error: unknown) => {
+  const { end, voters, hadAuthentication } = await withOwnedNode(
+    dataDir,
+    masterKeys,
+    async ({ log, tables }) => ({
+      end: { storeId, term: log.term(log.lastIndex) ?? 0, index: log.lastIndex },
+      voters: lastVoters(log),
+      hadAuthentication: requiredAuthentication({ log, tables }),
+    }),
+  ).catch((error: unknown) => {
     const message =
       `cannot recover store ${storeId} from this node: ${messageOf(error)}. ` +
       "To recover from the other nodes instead, move this data directory away and keep it: it may have writes that they lack";
     throw new SettingContradicted({ message, exitCode: 78 });
   });
+  if (hadAuthentication) requireAll(["authentication"], settings, `store ${storeId} required`);
   const outcome = await awaitStoreStopped(
     { ...settings, discovery },
     { instanceId: former.instanceId, end, voters },

@@ -5,6 +5,7 @@ import { messageOf } from "../base/assert.ts";
 import { backoffMs } from "../base/backoff.ts";
 import { isFromFuture } from "../base/future.ts";
 import type { Logger } from "../base/logger.ts";
+import type { Result } from "../base/result.ts";
 import { encryptStream } from "../security/encrypted-stream.ts";
 import type { Keyring } from "../security/encryption.ts";
 import type { StateVerdict } from "../service/types.ts";
@@ -15,9 +16,11 @@ import {
   listingAgeMsMax,
   markConfirmed,
   markExtra,
+  markIndex,
   markVerified,
   newestFirst,
   removeBackup,
+  removeSpareIndexMarks,
   withdrawBackup,
 } from "./catalog.ts";
 import { FileRetained, type Location } from "./location.ts";
@@ -26,6 +29,7 @@ import { checkSnapshot, keyIdOf } from "./snapshot-reader.ts";
 /** A full snapshot of one moment. `close` releases the pages that it pins. */
 export type OpenSnapshot = {
   readonly revision: number;
+  readonly logIndex: number;
   readonly text: Iterable<string>;
   close(): void;
 };
@@ -40,7 +44,10 @@ export type ScheduleOptions = {
   readonly openSnapshot: () => Promise<OpenSnapshot>;
   /** See `StateCheck.confirm`. If it returns false, every verified backup counts as good. */
   readonly confirmState: (settle: (verdict: StateVerdict) => void) => boolean;
-  readonly masterKeys: () => Keyring | undefined;
+  /** See `backupKeys`. */
+  readonly masterKeys: () => Result<Keyring | undefined, string>;
+  /** The log index of the latest change to a role, a principal or a token, or 0. */
+  readonly identityIndex: () => number;
   /** The leader's Unix time at the latest purge, or 0. */
   readonly purgedAtMs: () => number;
   /** The pause after the first extra backup of an interval. It doubles with each further one. */
@@ -77,9 +84,9 @@ const retryMs = 60_000;
  * `keep` only once a majority has confirmed that state, and it is withdrawn if a majority
  * contradicts it.
  *
- * If the newest backup still has a purged value, or needs an earlier key, the leader makes an extra
- * one. It neither moves the schedule nor counts toward `keep`, so no number of purges can displace
- * the regular backups.
+ * If the newest backup still has a purged value, lacks a change of identity such as a revocation, or
+ * needs an earlier key, the leader makes an extra one. It neither moves the schedule nor counts
+ * toward `keep`, so no number of purges can displace the regular backups.
  */
 export class ScheduledBackups {
   /** Failed backups and listings since the start. */
@@ -133,6 +140,7 @@ export class ScheduledBackups {
       delay(listingAgeMsMax, undefined, { ref: false }),
     ]);
     const { lastSuccessAtMs } = this;
+    const keys = masterKeys();
     const isSuperseded = trustedDateOf(this.#own[0]) > (this.#backupFailure?.atMs ?? 0);
     const lastFailure = (isSuperseded ? undefined : this.#backupFailure) ?? this.#listFailure;
     return {
@@ -140,11 +148,12 @@ export class ScheduledBackups {
       destination: location.url,
       intervalMs,
       keep,
-      encrypted: masterKeys() !== undefined,
+      encrypted: !keys.ok || keys.value !== undefined,
       ...(lastSuccessAtMs === undefined ? {} : { lastSuccessAtMs }),
       ...(lastFailure === undefined ? {} : { lastFailure }),
-      backups: this.#backups.flatMap(({ isVerified, isConfirmed: _, isExtra: __, ...backup }) =>
-        isVerified ? [backup] : [],
+      backups: this.#backups.flatMap(
+        ({ isVerified, name, storeId, revision, createdAtMs, bytes }) =>
+          isVerified ? [{ name, storeId, revision, createdAtMs, bytes }] : [],
       ),
     };
   }
@@ -197,7 +206,11 @@ export class ScheduledBackups {
     const atMs = purgedAtMs();
     if (atMs !== this.#savedPurgeAtMs && trustedDateOf(newest) < atMs + extraDelayMs) return true;
 
-    const current = this.#options.masterKeys()?.keyId;
+    const identityIndex = this.#options.identityIndex();
+    if (this.#own.every(({ logIndex = 0 }) => logIndex < identityIndex)) return true;
+
+    const keys = this.#options.masterKeys();
+    const current = keys.ok ? keys.value?.keyId : undefined;
     if (current === undefined) return false;
     const { name } = newest;
     try {
@@ -305,15 +318,22 @@ export class ScheduledBackups {
 
   async #backUp({ isExtra }: Pick<Backup, "isExtra">): Promise<Backup> {
     const { location, storeId, openSnapshot, signal } = this.#options;
-    const [createdAtMs, masterKeys] = [Date.now(), this.#options.masterKeys()];
+    const createdAtMs = Date.now();
     const purgedAtMs = this.#options.purgedAtMs();
     const snapshot = await openSnapshot();
+    // Only now does this node's state show the members' current keys.
+    const keys = this.#options.masterKeys();
+    if (!keys.ok) {
+      snapshot.close();
+      throw new Error(keys.error);
+    }
+    const masterKeys = keys.value;
     const standing: Standing = { verdict: "pending" };
     const settle = (verdict: StateVerdict) => {
       standing.verdict = verdict;
     };
     if (!this.#options.confirmState(settle)) standing.verdict = "unchecked";
-    const { revision } = snapshot;
+    const { revision, logIndex } = snapshot;
     const name = backupName({ storeId, revision, createdAtMs });
     const [written, read] = [new Digest(signal), new Digest(signal)];
     try {
@@ -334,6 +354,7 @@ export class ScheduledBackups {
       if (standing.verdict === "contradicted")
         throw new Error("a majority contradicts this node's state");
       if (isExtra) await markExtra(location, name);
+      await markIndex(location, name, logIndex);
       await markVerified(location, name);
       this.#keyOfBackup = { name, keyId: masterKeys?.keyId };
       this.#savedPurgeAtMs = purgedAtMs;
@@ -341,6 +362,7 @@ export class ScheduledBackups {
         name,
         storeId,
         revision,
+        logIndex,
         createdAtMs,
         bytes: written.bytes,
         isVerified: true,
@@ -377,6 +399,7 @@ export class ScheduledBackups {
       if (isOutdated && newestFirst(good, backup) < 0)
         await removeBackup(location, backup.name, backup);
     }
+    await removeSpareIndexMarks(location, good.storeId);
   }
 }
 

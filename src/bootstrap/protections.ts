@@ -60,7 +60,11 @@ export function checkRestart(
   settings: BootstrapSettings,
 ): void {
   if (hadAuthentication === true)
-    requireAll(["authentication"], settings, `${settings.dataDir} last ran with`);
+    requireAll(
+      ["authentication"],
+      settings,
+      `the data in ${settings.dataDir} was last served with`,
+    );
 }
 
 const described: Readonly<Record<Protection, string>> = {
@@ -68,19 +72,32 @@ const described: Readonly<Record<Protection, string>> = {
   authentication: "authentication",
 };
 
-function requireAll(
+/** Throws SettingContradicted, with a message that begins with `by`. */
+export function requireAll(
   required: readonly Protection[],
   settings: ProtectionSettings,
   by: string,
 ): void {
+  const lack = describeLack(required, settings);
+  if (lack !== undefined) throw new SettingContradicted({ message: `${by} ${lack}`, exitCode: 78 });
+}
+
+/**
+ * Names what `settings` lack of `required`, and the remedy, as the object of a verb such as
+ * "requires". Undefined if they lack nothing that is not turned off.
+ */
+export function describeLack(
+  required: readonly Protection[],
+  settings: ProtectionSettings,
+): string | undefined {
   const [own, off] = [protectionsOf(settings), turnedOff(settings)];
   const missing = required.filter((one) => !own.includes(one) && !off.includes(one));
-  if (missing.length === 0) return;
+  if (missing.length === 0) return undefined;
 
   const all = (texts: Readonly<Record<Protection, string>>) =>
     missing.map((one) => texts[one]).join(" and ");
-  const message =
-    `${by} ${all(described)}, which this node lacks. Set ${all(settingFor)}. ` +
-    `To weaken the cluster deliberately, set KEYHOLD_TURN_OFF=${[...off, ...missing].join()} instead`;
-  throw new SettingContradicted({ message, exitCode: 78 });
+  return (
+    `${all(described)}, which this node lacks. Set ${all(settingFor)}. ` +
+    `To weaken the cluster deliberately, set KEYHOLD_TURN_OFF=${[...off, ...missing].join()} instead`
+  );
 }

@@ -329,7 +329,7 @@ export type CommandBody =
   | ({ readonly kind: "jobCancel"; readonly tick: number | null } & JobControl)
   /**
    * A member publishes its instance id, the newest cluster version that it supports, how many
-   * bytes of state it can store, and its protections if it has any.
+   * bytes of state it can store, and its protections and the ids of its master keys if it has any.
    */
   | {
       readonly kind: "memberHello";
@@ -338,6 +338,7 @@ export type CommandBody =
       readonly version: number;
       readonly stateBytesMax: number;
       readonly protections?: readonly Protection[];
+      readonly masterKeyIds?: readonly string[];
     }
   /**
    * Records who requests a change to these members. The change itself is a Raft entry, which has no

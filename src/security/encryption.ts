@@ -42,7 +42,12 @@ export type Cipher = {
  * The first key encrypts, and any key decrypts. `keyId` identifies the first in 8 hex digits. Key
  * ids are not secret.
  */
-export type Keyring = Cipher & { readonly keyId: string; readonly keyIds: readonly string[] };
+export type Keyring = Cipher & {
+  readonly keyId: string;
+  readonly keyIds: readonly string[];
+  /** The keys from this one on. It must be among `keyIds`. */
+  from(keyId: string): Keyring;
+};
 
 export function newKey(): Buffer {
   return randomBytes(keyBytes);
@@ -58,6 +63,7 @@ export function keyringOf(keys: readonly Uint8Array[]): Keyring {
   return {
     keyId,
     keyIds: named.map(([id]) => id),
+    from: (start) => keyringOf(keys.slice(named.findIndex(([id]) => id === start))),
     encrypt(plain, context) {
       const nonce = nextNonce();
       const cipher = createCipheriv(algorithm, first, nonce).setAAD(Buffer.from(context));

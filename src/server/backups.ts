@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { MetricSource } from "../../api/metrics/registry.ts";
 import type { BackupPort } from "../../api/ports.ts";
+import { backupKeys, isKeyAgreed } from "../backup/backup-keys.ts";
 import { openLocation } from "../backup/catalog.ts";
 import { createReplacementCheck } from "../backup/replaced-store.ts";
 import type { S3Settings } from "../backup/s3-location.ts";
@@ -13,6 +14,7 @@ import { readMeta } from "../machine/state/meta.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 import type { KeyholdNode } from "../service/node.ts";
 import { thisNode } from "../service/service.ts";
+import { turnedOff } from "../settings/protections.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import type { LmdbStorage } from "../storage/lmdb-storage.ts";
 import type { MasterKeys } from "./master-keys.ts";
@@ -47,6 +49,8 @@ const timeoutMs = 30_000;
 const stopMs = 2_000;
 /** How long a silent location delays a start. */
 const firstCheckMsMax = 5_000;
+/** How long a node's first backup waits for the voters of a new cluster to publish their keys. */
+const publicationMsMax = 5_000;
 
 export function s3SettingsOf(settings: NodeSettings, signal: AbortSignal | undefined): S3Settings {
   return {
@@ -82,6 +86,17 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
     };
   }
 
+  const self = () => ({
+    id: service.position().nodeId,
+    keys: masterKeys.current(),
+    turnsEncryptionOff: turnedOff(settings).includes("encryption"),
+  });
+  const awaitPublication = async () => {
+    const deadlineMs = performance.now() + publicationMsMax;
+    while (!isKeyAgreed(service.inside.tables, self()) && performance.now() < deadlineMs)
+      await delay(50, undefined, { signal });
+  };
+  let publication: Promise<void> | undefined;
   const schedule = new ScheduledBackups({
     location,
     intervalMs: settings.backupIntervalMs,
@@ -93,6 +108,8 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
       return role === "leader" && !diverged && replacedBy === null;
     },
     async openSnapshot() {
+      publication ??= awaitPublication();
+      await publication;
       const confirmed = await service.read(
         { kind: "leaseList", after: null, limit: 1 },
         { caller: thisNode, consistency: "linearizable", minRevision: null, timeoutMs },
@@ -102,7 +119,8 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
       return openSnapshot();
     },
     confirmState: (settle) => service.confirmState(settle),
-    masterKeys: masterKeys.current,
+    masterKeys: () => backupKeys(service.inside.tables, self()),
+    identityIndex: () => readMeta(service.inside.tables).identityIndex,
     purgedAtMs: latestPurge(service.inside.tables),
     extraPauseMs: 60_000,
     extraDelayMs: 5_000,
@@ -189,6 +207,8 @@ async function openApplied({ service, storage }: Node, signal: AbortSignal): Pro
   if (service.status().diverged) throw new Error("a majority contradicts this node's state");
   const pinned = storage.openSnapshot({ meta: storage.log.base, chunkBytesMax: 0 });
   const { tables } = pinned;
-  const text = writeSnapshot(tables, { clusterId: service.status().clusterId, nodeId });
-  return { revision: readMeta(tables).revision, text, close: () => pinned.close() };
+  const { clusterId, protections } = service.status();
+  const text = writeSnapshot(tables, { clusterId, nodeId, protections });
+  const { revision, appliedIndex: logIndex } = readMeta(tables);
+  return { revision, logIndex, text, close: () => pinned.close() };
 }

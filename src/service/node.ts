@@ -98,6 +98,8 @@ export type NodeOptions = {
   readonly stateBytesMax: number;
   /** What this node has, and publishes. Default: none. */
   readonly protections?: readonly Protection[];
+  /** The ids of the keys in this node's key file, which it publishes. Default: none. */
+  readonly masterKeyIds?: () => readonly string[];
   /**
    * Without it, this node as the leader neither accepts a node that registers itself nor changes
    * the membership by itself.
@@ -238,7 +240,13 @@ export class KeyholdNode implements KeyholdService {
       soon: (task) => ports.eventLoop.soon(task),
     });
     this.#pinHistory = historyPins(id, { hub: this.#hub, store: this.#store });
-    const { instanceId, stateBytesMax, protections = [], autopilot } = options;
+    const {
+      instanceId,
+      stateBytesMax,
+      protections = [],
+      masterKeyIds = () => [],
+      autopilot,
+    } = options;
     if (autopilot !== undefined)
       this.#autopilot = new Autopilot(autopilot, driver, {
         monotonicMs: () => this.#nowMs(),
@@ -248,7 +256,7 @@ export class KeyholdNode implements KeyholdService {
     const version = (options.driver.software ?? softwareVersion).supported;
     if (instanceId !== null)
       this.#publication = new SelfPublication(
-        { id, instanceId, version, stateBytesMax, protections },
+        { id, instanceId, version, stateBytesMax, protections, masterKeyIds },
         this.#store,
         events.onForeignInstance,
       );

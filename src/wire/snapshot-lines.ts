@@ -6,15 +6,17 @@ import { isoTime, leaseShape, lockShape } from "./shapes.ts";
 
 /** `revision` applies to all later lines. */
 export function headLine(
-  status: Pick<NodeStatus, "storeId" | "clusterId" | "clusterVersion" | "migratedRevision"> & {
+  status: Pick<
+    NodeStatus,
+    "storeId" | "clusterId" | "clusterVersion" | "migratedRevision" | "requires"
+  > & {
     readonly nodeId: string;
   },
   revision: number,
-  rowFormat?: number,
+  full?: { readonly rowFormat: number; readonly logIndex: number },
 ): string {
-  const { storeId, clusterId, clusterVersion, nodeId, migratedRevision } = status;
+  const { storeId, clusterId, clusterVersion, nodeId, migratedRevision, requires } = status;
   const migrated = migratedRevision === undefined ? {} : { migratedRevision };
-  const full = rowFormat === undefined ? {} : { rowFormat };
   return lineOf({
     kind: "keyhold",
     format: 1,
@@ -24,6 +26,7 @@ export function headLine(
     revision,
     ...migrated,
     nodeId,
+    requires,
     ...full,
   });
 }

@@ -83,6 +83,19 @@ test("a node publishes its protections only when every member can read them", as
   expect(published().protections).toEqual(["encryption", "authentication"]);
 });
 
+test("a node publishes the ids of its master keys only when no member runs 1.3.0", async () => {
+  const protections = { encryptionKeyFile: "key" };
+  const { node, runUntil, pass } = scripted(3, 0, { protections, versions: [14, 15, 15] });
+  const published = () => node(2).process.service.inside.tables.get("nodes", "n2");
+  await pass();
+  await runUntil(() => published().protections !== undefined);
+  expect(published().masterKeyIds).toBeUndefined();
+
+  node(0).upgrade({ version: 15, downMs: 10 });
+  await runUntil(() => published().masterKeyIds !== undefined, 60_000);
+  expect(published().masterKeyIds).toEqual(["0123abcd"]);
+});
+
 // A leader of 1.3.0 leaves the version at 1 if a founder has never run.
 test("a follower blames the version, and not the quorum, if its leader does not raise it", async () => {
   const wanted = vi.spyOn(VersionCheck.prototype, "wanted").mockReturnValue(undefined);

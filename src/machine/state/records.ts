@@ -269,6 +269,8 @@ export type NodeRecord = {
   readonly stateBytesMax: number;
   /** The cluster requires these of new nodes. Absent if it has none, or was removed. */
   readonly protections?: readonly Protection[];
+  /** The keys in its key file. Absent if it has none, was removed, or has not published them yet. */
+  readonly masterKeyIds?: readonly string[];
 };
 
 /** The outcome of a request with an idempotency key. */

@@ -71,6 +71,7 @@ export function openProcess(node: SimNode, world: NodeWorld<SimNode>, host: Proc
     ...nodeOptions({ ...host, software: node.release.software }, options),
     autopilot: world.statefulSet?.autopilotOf(node),
     protections: protectionsOf(protectionSettingsOf(node, world)),
+    masterKeyIds: () => (protectionSettingsOf(node, world).encryptionKeyFile ? ["0123abcd"] : []),
   };
   const timers = processTimers({
     scheduler,

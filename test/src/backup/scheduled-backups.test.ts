@@ -6,6 +6,7 @@ import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { backupName, findSnapshot } from "../../../src/backup/catalog.ts";
 import { directoryLocation } from "../../../src/backup/directory-location.ts";
 import { ScheduledBackups } from "../../../src/backup/scheduled-backups.ts";
+import { err, ok } from "../../../src/base/result.ts";
 import { backupFindings } from "../../../src/isomorphic/doctor/backup-findings.ts";
 import { keyringOf, newKey } from "../../../src/security/encryption.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
@@ -43,7 +44,7 @@ function schedule(directory, options = {}) {
     keep: 2,
     storeId: "old",
     confirmState: () => false,
-    masterKeys: () => undefined,
+    identityIndex: () => 0,
     purgedAtMs: () => 0,
     extraPauseMs: 0,
     extraDelayMs: 0,
@@ -51,9 +52,15 @@ function schedule(directory, options = {}) {
     signal: stopping.signal,
     async openSnapshot() {
       seen.opened += 1;
-      return { revision: machine.revision, text: snapshotOf(machine), close: () => seen.closed++ };
+      return {
+        revision: machine.revision,
+        logIndex: options.logIndex?.() ?? 10,
+        text: snapshotOf(machine),
+        close: () => seen.closed++,
+      };
     },
     ...options,
+    masterKeys: () => (options.keyError ? err(options.keyError) : ok(options.masterKeys?.())),
     isLeader() {
       seen.checks += 1;
       return options.isLeader ?? true;
@@ -102,7 +109,9 @@ test("retention deletes only this store's old and incomplete backups", async () 
   );
   const { name } = (await backups.status()).backups[0];
   await eventually(() =>
-    expect(readdirSync(directory).sort()).toEqual([...kept, name, `${name}.verified`].sort()),
+    expect(readdirSync(directory).sort()).toEqual(
+      [...kept, name, `${name}.index-10`, `${name}.verified`].sort(),
+    ),
   );
   expect(seen).toMatchObject({ opened: 1, closed: 1, logged: ["backup verified"] });
   expect(seen.fields).toMatchObject({ destination: directory, name, revision: 10 });
@@ -305,9 +314,68 @@ test("an extra backup does not put off the regular one, which then replaces it",
     expect(readdirSync(directory).sort()).toEqual([
       ...regular,
       expect.stringMatching(/-r10\.snapshot$/),
+      expect.stringMatching(/-r10\.snapshot\.index-10$/),
       expect.stringMatching(/-r10\.snapshot\.verified$/),
     ]),
   );
+});
+
+test("a change of identity is followed by one backup, also from a later leader whose clock is behind", async () => {
+  const directory = memoryDirectory();
+  const earlier = backupName({
+    storeId: "old",
+    revision: 10,
+    createdAtMs: Date.now() + hourMs / 2,
+  });
+  for (const suffix of ["", ".index-20", ".verified"])
+    writeFileSync(join(directory, earlier + suffix), "");
+  let index = 20;
+  const running = schedule(directory, { identityIndex: () => index, logIndex: () => index });
+  await someRounds(running);
+  expect(running.seen.opened).toBe(0);
+
+  index = 21;
+  await eventually(() => expect(running.seen.logged).toEqual(["backup verified"]));
+  await someRounds(running);
+  const { name, choice } = await findSnapshot(directory, {});
+  expect(filesEndingIn(directory, ".index-21")).toEqual([`${name}.index-21`]);
+  expect([running.seen.opened, choice]).toEqual([1, undefined]);
+});
+
+test("a backup without a log index does not count as one after a change of identity", async () => {
+  const directory = memoryDirectory();
+  const name = backupName({ storeId: "old", revision: 10, createdAtMs: Date.now() - 1 });
+  for (const suffix of ["", ".verified"]) writeFileSync(join(directory, name + suffix), "");
+  schedule(directory, { identityIndex: () => 3 });
+  await eventually(() => expect(filesEndingIn(directory, ".extra")).toHaveLength(1));
+});
+
+test("a later backup of 1.3.0 at the same revision is restored, and not an earlier one with a log index", async () => {
+  const directory = memoryDirectory();
+  const [indexed] = plant(directory, { revision: 10 });
+  writeFileSync(join(directory, `${indexed}.index-20`), "");
+  const [later] = plant(directory, { revision: 10, day: "20200102" });
+  expect((await findSnapshot(directory, {})).name).toBe(later);
+});
+
+test("the index marks of this store's deleted backups are removed", async () => {
+  const directory = memoryDirectory();
+  const [own, foreign] = ["old", "lost"].map(
+    (storeId) => `${backupName({ storeId, revision: 1, createdAtMs: 0 })}.index-7`,
+  );
+  for (const mark of [own, foreign]) writeFileSync(join(directory, mark), "");
+  schedule(directory);
+  await eventually(() => expect(filesEndingIn(directory, ".index-7")).toEqual([foreign]));
+});
+
+test("a leader without the cluster's key writes nothing, deletes nothing, and says why", async () => {
+  const directory = memoryDirectory();
+  const good = plant(directory, { revision: 1 });
+  const { backups, seen } = schedule(directory, { keyError: "no such key", keep: 1 });
+  await eventually(() => expect(backups.failures).toBe(1));
+  expect((await backups.status()).lastFailure.message).toBe("backup failed: no such key");
+  expect(readdirSync(directory).sort()).toEqual(good);
+  expect(seen).toMatchObject({ opened: 1, closed: 1 });
 });
 
 const [oldKey, nextKey] = [newKey(), newKey()];

@@ -358,7 +358,10 @@ const optionalFields: { readonly [Kind in keyof Rows]?: Record<string, fc.Arbitr
     lockDelayMs: fc.integer({ min: 1, max: 60_000 }),
   },
   lockBreak: { reason: name, fence: count.map(toFence) },
-  memberHello: { protections: fc.subarray([...protections], { minLength: 1 }) },
+  memberHello: {
+    protections: fc.subarray([...protections], { minLength: 1 }),
+    masterKeyIds: fc.subarray(["0123abcd", "ffffffff"], { minLength: 1 }),
+  },
 };
 
 export const arbitraryKinds = Object.keys(rows);

@@ -95,6 +95,7 @@ export function* commands(machine: MachineFixture): Generator<CommandBody, void,
     version,
     stateBytesMax: quotaBytes,
     protections: ["encryption"],
+    masterKeyIds: ["0123abcd"],
   };
   yield { kind: "membershipAsk", ids: [member] };
   yield { kind: "stateCheck", member, previous: null, slice: { table: "config", below: null } };
