@@ -197,13 +197,13 @@ export class Environment {
 
   /** Returns an empty write to fill and commit. Only one may exist at a time. */
   plan(): PlannedWrite<TableName> {
-    return new PlannedWrite(this.tables);
+    return new PlannedWrite(this.tables, statistics(this.root).pageSize);
   }
 
   /** An upper bound on the file size after `write` is committed. */
   reachOf(write: PlannedWrite<TableName>): number {
     const { lastPageNumber, pageSize, free } = statistics(this.root);
-    return (lastPageNumber + 1) * pageSize + growthBytes(write.changes(), free);
+    return (lastPageNumber + 1) * pageSize + growthBytes(write.changes(), free, pageSize);
   }
 
   /**

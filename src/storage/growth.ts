@@ -5,12 +5,9 @@
  * `test/src/storage/growth.test.ts` compares it with LMDB's behaviour.
  */
 
-const pageBytes = 4096;
 /** A page header, and a row header including its slot in the page index. */
 const pageHeadBytes = 24;
 const rowHeadBytes = 10;
-/** A larger row gets overflow pages, because two rows must fit into a page. */
-const rowBytesInPage = Math.floor((pageBytes - pageHeadBytes) / 2) - rowHeadBytes;
 /** Bytes of a page number in a list of free pages. */
 const listedBytes = 8;
 /**
@@ -47,7 +44,10 @@ export type TreeChange = {
 export function rowSpace(
   keyBytes: number,
   recordBytes: number,
+  pageBytes: number,
 ): Pick<TreeChange, "bytesInPages" | "ownPages"> {
+  // A larger row gets overflow pages, because two rows must fit into a page.
+  const rowBytesInPage = Math.floor((pageBytes - pageHeadBytes) / 2) - rowHeadBytes;
   if (keyBytes + recordBytes <= rowBytesInPage)
     return { bytesInPages: rowHeadBytes + keyBytes + recordBytes, ownPages: 0 };
   return {
@@ -58,9 +58,14 @@ export function rowSpace(
 
 /**
  * The maximum growth of the file: every page that the write changes, creates or lists as free.
- * `free` is the free-list tree.
+ * `free` is the free-list tree. A file keeps the page size of the system that created it, which is
+ * 16 KiB or more on many ARM machines.
  */
-export function growthBytes(changes: readonly TreeChange[], free: TreeShape): number {
+export function growthBytes(
+  changes: readonly TreeChange[],
+  free: TreeShape,
+  pageBytes: number,
+): number {
   let pages = 0;
   let freed = 0;
   for (const { shape, scattered, bytesInPages, ownPages } of changes) {

@@ -15,19 +15,25 @@ export type Tree = {
 /** What a write does to one tree, in order. */
 class TreeWrite {
   readonly #tree: Tree;
+  readonly #pageBytes: number;
   readonly #rows: { readonly key: string; readonly checksummed: Uint8Array | undefined }[] = [];
   #scattered = 0;
   #bytesInPages = 0;
   #ownPages = 0;
 
-  constructor(tree: Tree) {
+  constructor(tree: Tree, pageBytes: number) {
     this.#tree = tree;
+    this.#pageBytes = pageBytes;
   }
 
   /** Inserts or replaces a row. */
   put(key: string, checksummed: Uint8Array): void {
     this.#scattered += 1;
-    const { bytesInPages, ownPages } = rowSpace(keyBytes(key), checksummed.byteLength);
+    const { bytesInPages, ownPages } = rowSpace(
+      keyBytes(key),
+      checksummed.byteLength,
+      this.#pageBytes,
+    );
     this.#bytesInPages += bytesInPages;
     this.#ownPages += ownPages;
     this.#rows.push({ key, checksummed });
@@ -59,16 +65,18 @@ class TreeWrite {
 /** One LMDB transaction across several trees. */
 export class PlannedWrite<TableName extends string> {
   readonly #trees: { readonly [Name in TableName]: Tree };
+  readonly #pageBytes: number;
   readonly #tables = new Map<TableName, TreeWrite>();
 
-  constructor(trees: { readonly [Name in TableName]: Tree }) {
+  constructor(trees: { readonly [Name in TableName]: Tree }, pageBytes: number) {
     this.#trees = trees;
+    this.#pageBytes = pageBytes;
   }
 
   table(name: TableName): TreeWrite {
     const known = this.#tables.get(name);
     if (known !== undefined) return known;
-    const made = new TreeWrite(this.#trees[name]);
+    const made = new TreeWrite(this.#trees[name], this.#pageBytes);
     this.#tables.set(name, made);
     return made;
   }

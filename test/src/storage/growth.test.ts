@@ -3,6 +3,7 @@
  * without readers that pin old pages.
  */
 import fc from "fast-check";
+import { open } from "lmdb";
 import { expect, test } from "vitest";
 import type { TableName } from "../../../src/machine/state/tables.ts";
 import { Environment, type Reading } from "../../../src/storage/environment.ts";
@@ -46,39 +47,45 @@ const pinnedRewrites = [
   reader: "comes",
 }));
 
-test("no write grows the file by more than was computed", async () => {
-  let closest = 0;
-  await fc.assert(
-    fc.asyncProperty(fc.array(write, { minLength: 5, maxLength: 12 }), async (writes) => {
-      const environment = await Environment.open(memoryDirectory(), {
-        mapSizeBytes: 512 * 1024 * 1024,
-      });
-      const readings: Reading[] = [];
-      for (const { rows: changed, reader } of writes) {
-        if (reader === "comes") readings.push(environment.beginReading());
-        if (reader === "goes") readings.shift()?.end();
-        const plan = environment.plan();
-        for (const { from, count, bytes: size, keyLength, table, remove } of changed) {
-          // As much as a write may bring in production.
-          const limit = Math.min(count, 1 + Math.floor(1_000_000 / (size + 1)));
-          for (let i = from; i < from + limit; i++) {
-            if (remove) plan.table(table).remove(key(i, keyLength));
-            else plan.table(table).put(key(i, keyLength), new Uint8Array(size).fill(i));
+test.each([4096, 16_384, 32_768])(
+  "no write grows a file with pages of %i bytes by more than was computed",
+  async (pageSize) => {
+    let closest = 0;
+    await fc.assert(
+      fc.asyncProperty(fc.array(write, { minLength: 5, maxLength: 12 }), async (writes) => {
+        const directory = memoryDirectory();
+        await open(directory, { pageSize, overlappingSync: false, noSubdir: false }).close();
+        const environment = await Environment.open(directory, {
+          mapSizeBytes: 512 * 1024 * 1024,
+        });
+        const readings: Reading[] = [];
+        for (const { rows: changed, reader } of writes) {
+          if (reader === "comes") readings.push(environment.beginReading());
+          if (reader === "goes") readings.shift()?.end();
+          const plan = environment.plan();
+          for (const { from, count, bytes: size, keyLength, table, remove } of changed) {
+            // As much as a write may bring in production.
+            const limit = Math.min(count, 1 + Math.floor(1_000_000 / (size + 1)));
+            for (let i = from; i < from + limit; i++) {
+              if (remove) plan.table(table).remove(key(i, keyLength));
+              else plan.table(table).put(key(i, keyLength), new Uint8Array(size).fill(i));
+            }
           }
+          const before = environment.size().bytes;
+          const reach = environment.reachOf(plan);
+          await environment.commit(plan);
+          environment.advance();
+          const { bytes: after } = environment.size();
+          expect(after).toBeLessThanOrEqual(reach);
+          closest = Math.max(closest, (after - before) / (reach - before));
         }
-        const before = environment.size().bytes;
-        const reach = environment.reachOf(plan);
-        await environment.commit(plan);
-        environment.advance();
-        const { bytes: after } = environment.size();
-        expect(after).toBeLessThanOrEqual(reach);
-        closest = Math.max(closest, (after - before) / (reach - before));
-      }
-      for (const reading of readings) reading.end();
-      await environment.close();
-    }),
-    { numRuns: 1 + sized(3, 15), examples: [[pinnedRewrites]] },
-  );
-  // A bound that is too loose would reject writes that fit.
-  expect(closest).toBeGreaterThan(0.4);
-}, 120_000);
+        for (const reading of readings) reading.end();
+        await environment.close();
+      }),
+      { numRuns: 1 + sized(3, 15), examples: [[pinnedRewrites]] },
+    );
+    // A bound that is too loose would reject writes that fit.
+    expect(closest).toBeGreaterThan(0.4);
+  },
+  120_000,
+);
