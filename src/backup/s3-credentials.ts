@@ -34,7 +34,7 @@ type Credentials = {
   readonly sessionToken: string;
 };
 type Issued = Credentials & { readonly expiresAtMs: number };
-type Request = Omit<HttpRequest, "timeoutMs" | "signal">;
+type Request = Omit<HttpRequest, "timeoutMs" | "signal"> & { readonly timeoutMs?: number };
 /** Resolves with the body of a successful response. Errors do not quote `secret`. */
 type Fetch = (request: Request, secret?: string) => Promise<string>;
 
@@ -53,6 +53,7 @@ const renewalMs = 5 * 60_000;
 const renewalPauseMs = 30_000;
 
 export function awsDomainOf(region: string): string {
+  if (region.startsWith("eusc-")) return "amazonaws.eu";
   return region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
 }
 
@@ -63,7 +64,7 @@ export function credentialProvider(
 ): CredentialProvider {
   const { variables = {}, signal } = settings;
   const fetchText: Fetch = async (request, secret = "") => {
-    const response = await sendToStore({ ...request, timeoutMs, signal });
+    const response = await sendToStore({ timeoutMs, ...request, signal });
     const text = await textOf(response);
     if (response.status === 200) return text;
     throw new Error(
@@ -240,6 +241,13 @@ function container(variables: AwsVariables, fetchText: Fetch): Source {
   };
 }
 
+/** The service is on the instance's own host. The AWS SDKs also wait for one second. */
+const metadataTimeoutMs = 1_000;
+/** EC2 drops the response with the token after one hop by default, and a container is a second. */
+const hopLimitAdvice =
+  "In a container, the instance needs a hop limit of at least 2: " +
+  "aws ec2 modify-instance-metadata-options --instance-id ID --http-put-response-hop-limit 2";
+
 /** The role of an EC2 instance, with IMDSv2. */
 function instance(variables: AwsVariables, fetchText: Fetch): Source {
   const base = urlOf(
@@ -247,12 +255,22 @@ function instance(variables: AwsVariables, fetchText: Fetch): Source {
     variables.AWS_EC2_METADATA_SERVICE_ENDPOINT ?? "http://169.254.169.254",
   );
   const query = (method: string, path: string, headers: Readonly<Record<string, string>>) =>
-    fetchText({ method, url: new URL(`/latest/${path}`, base), headers, isDirect: true });
+    fetchText({
+      method,
+      url: new URL(`/latest/${path}`, base),
+      headers,
+      isDirect: true,
+      timeoutMs: metadataTimeoutMs,
+    });
   return {
     name: `the instance metadata at ${base.origin}`,
     async issue() {
       const token = await query("PUT", "api/token", {
         "x-aws-ec2-metadata-token-ttl-seconds": "300",
+      }).catch((error: unknown) => {
+        // Any other error is a response, so it has arrived.
+        if (!(error instanceof LocationUnavailable)) throw error;
+        throw new Error(`${error.message}. ${hopLimitAdvice}`);
       });
       const [roles, headers] = [
         "meta-data/iam/security-credentials/",

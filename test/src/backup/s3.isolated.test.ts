@@ -148,6 +148,13 @@ describe("endpoints", () => {
     expect(urlWith(endpoint, env)).toBe(url);
   });
 
+  test.each([
+    ["cn-north-1", "https://s3.cn-north-1.amazonaws.com.cn/backups"],
+    ["eusc-de-east-1", "https://s3.eusc-de-east-1.amazonaws.eu/backups"],
+  ])("the region %s has the domain of its partition", (region, url) => {
+    expect(bucketUrlOf("backups", { endpoint: "", region })).toBe(url);
+  });
+
   test("virtual addressing puts the bucket into the host name, if it can be part of one", () => {
     const settings = { endpoint: "http://localhost:1/s3/", addressing: "virtual" };
     expect(bucketUrlOf("my-backups", settings)).toBe("http://my-backups.localhost:1/s3");
@@ -384,6 +391,14 @@ describe("credentials", () => {
       expect(store.seen.at(-1)?.request.headers["x-amz-security-token"]).toBe("temporary");
     },
   );
+
+  test("a metadata service whose token never arrives fails soon, and names the hop limit", async () => {
+    const { service, settings } = await withSource("instance");
+    service.faults.push(...always(() => undefined));
+    await expect(s3Location("s3://backups", settings).list("")).rejects.toThrow(
+      /no response within 1 s.*hop limit of at least 2/,
+    );
+  }, 20_000);
 
   test("STS gets the role, and the token that is in the file at each renewal", async () => {
     const { service, file, keyAfter } = await withSource("webIdentity");
