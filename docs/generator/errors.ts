@@ -61,6 +61,7 @@ const overloads: Record<OverloadLimit, string> = {
   batchAnswerBytes:
     "The result does not fit into the batch's response or the socket's output. Send this read as a separate request.",
   clientLists: "Too many lists of clients are waiting for other members or for reports.",
+  snapshotDownloads: "Too many downloads of a full snapshot are in progress on this node.",
   callsInFlight:
     "Too many calls on one Socket.IO connection have no answer yet. With the title `Client has a backlog`, the call waited too long in the SDK.",
   followsMs: "A write that this one `follows` was rejected, or has not reached the log in time.",

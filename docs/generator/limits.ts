@@ -2,6 +2,7 @@ import { jsonDepthMax } from "../../api/contract/json-text.ts";
 import { defaultApiLimits as api } from "../../api/limits/defaults.ts";
 import { batchBytesMax } from "../../api/limits/work-queues.ts";
 import { batchOperationsMax } from "../../api/rest/batches/batch-routes.ts";
+import { snapshotDownloadsMax } from "../../api/rest/cluster/backup-routes.ts";
 import { clientListsMax } from "../../api/rest/cluster/client-routes.ts";
 import { windowSharesMax } from "../../api/watch/watch-credit.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts";
@@ -77,6 +78,7 @@ const groups: Record<string, Record<string, string>> = {
     "Socket.IO clients": count(api.watch.socketsMax),
     "Key names in the reports of all clients": `${count(api.watch.reportedCharactersMax)} characters. Further reports count as \`incomplete\``,
     "Lists of clients in progress": `${clientListsMax}, and as many for other members`,
+    "Downloads of a full snapshot": count(snapshotDownloadsMax),
     "Waiting lock acquires": count(api.waitersMax),
     "Buffered output for all Socket.IO clients": bytes(api.watch.sendingBytesMax),
     "Buffered REST responses": bytes(api.responses.sendingBytesMax),

@@ -52,6 +52,7 @@ export type OverloadLimit =
   | "batchAnswerBytes"
   | "callsInFlight"
   | "clientLists"
+  | "snapshotDownloads"
   | "followsMs"
   | "heavyRequestsMax"
   | "refusalsAtOnceMax"
