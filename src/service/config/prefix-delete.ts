@@ -7,7 +7,7 @@ import { ok, type Result } from "../../base/result.ts";
 import { thisNode } from "../../machine/caller.ts";
 import type { CommandResults, RangeDelete } from "../../machine/command.ts";
 import type { ServiceError } from "../types.ts";
-import { windowBytesDefault } from "../writes/write-window.ts";
+import { movedPerOwnByte, windowBytesDefault } from "../writes/write-window.ts";
 import type { CompoundCall } from "./compound-call.ts";
 
 export type PrefixDelete = RangeDelete & { readonly from: ""; readonly below: null };
@@ -20,11 +20,8 @@ type Deleted = CommandResults["configDeleteRange"];
 export type LastParts = Map<string, LastPart>;
 type LastPart = { readonly revision: number; readonly below: string | null };
 const lastPartsMax = 1_024;
-/**
- * Unlike a put, a delete neither sends its values to the peers nor logs them, so this delays other
- * writes about as much as a full write window. Each further part would cost two round trips.
- */
-export const partBytesMax = 4 * windowBytesDefault;
+/** A part fills one write window. Each further part would cost two round trips. */
+export const partBytesMax = movedPerOwnByte * windowBytesDefault;
 
 function remember(lastParts: LastParts, prefix: string, part: LastPart): void {
   // A retry gets the result of an earlier range.

@@ -17,7 +17,12 @@ type Writer = {
 
 /** One value of the largest size. A 100 Mbit/s link carries it in under a tenth of a second. */
 export const windowBytesDefault = 1024 * 1024;
-/** A command is large if it takes more than this share of a window. */
+/**
+ * A value that moves to history is neither sent to the peers nor logged, so this many of its bytes
+ * delay other writes about as much as one byte of a command.
+ */
+export const movedPerOwnByte = 4;
+/** A command is large if it has, or moves, more bytes than this share of a window. */
 const smallShareMax = 1 / 64;
 /** A write that started with less of its timeout would probably end with an unknown outcome. */
 const commitShare = 1 / 4;
@@ -30,7 +35,8 @@ type Waiter = {
 };
 
 /**
- * Limits the bytes that this node has proposed and not yet applied.
+ * Limits the bytes that this node has proposed and not yet applied. A command weighs its own bytes,
+ * or those of the values that it deletes or replaces, whichever cost more.
  *
  * Forwarding, the log, the peer streams and apply all keep their order, so a renewal waits for
  * every byte that was proposed before it (head-of-line blocking). Writes therefore queue here,
@@ -46,10 +52,6 @@ export class WriteWindow {
   readonly #waiters = new Set<Waiter>();
   /** The permits of large writes that count until the checkpoint has caught up. */
   readonly #unsaved: Release[] = [];
-  /** Writes that would move large values to history, and wait for the checkpoint to catch up. */
-  readonly #deferred = new Map<Write, { readonly writer: Writer; readonly untilMs: number }>();
-  /** What `#admitMove` has admitted since the checkpoint fell behind. */
-  #movedBytes = 0;
   /** When the latest large write of this node was applied. */
   #progressMs = Number.NEGATIVE_INFINITY;
 
@@ -61,28 +63,18 @@ export class WriteWindow {
     this.#large = new Semaphore({ weight: { max: bytesMax } });
   }
 
-  /** Proposes `write` as soon as its window has space. */
-  add(write: Write, writer: Writer): void {
-    if (this.#driver.isCheckpointBehind && !this.#admitMove(writer.body)) {
-      // This only paces a clean-up, so it must leave the write most of its time.
-      const nowMs = this.#clock.monotonicMs();
-      const untilMs = nowMs + commitShare * (write.deadlineMs - nowMs);
-      this.#deferred.set(write, { writer, untilMs });
-    } else this.#enqueue(write, writer);
-  }
+  /** Proposes `write` as soon as its window has space. An urgent one waits only if it is large. */
+  add(write: Write, { body, caller, isPatient = false }: Writer): void {
+    const ownBytes = write.command.byteLength;
+    const movedBytes = movedBytesOf(this.#driver.tables, body, movedPerOwnByte * this.#bytesMax);
+    const weight = Math.max(ownBytes, Math.ceil(movedBytes / movedPerOwnByte));
+    const smallBytesMax = this.#bytesMax * smallShareMax;
+    if (write.isUrgent && movedBytes <= smallBytesMax) {
+      this.#driver.propose(write);
+      return;
+    }
 
-  /** While the checkpoint is behind, writes may move one window of large values to history. */
-  #admitMove(body: CommandBody): boolean {
-    const bytes = movedBytesOf(this.#driver.tables, body, this.#bytesMax);
-    if (bytes <= this.#bytesMax * smallShareMax) return true;
-    if (this.#movedBytes + bytes >= this.#bytesMax) return false;
-    this.#movedBytes += bytes;
-    return true;
-  }
-
-  #enqueue(write: Write, { caller, isPatient = false }: Writer): void {
-    const weight = write.command.byteLength;
-    const isLarge = weight > this.#bytesMax * smallShareMax;
+    const isLarge = Math.max(ownBytes, movedBytes) > smallBytesMax;
     const permit =
       isLarge || this.#small.isContended ? undefined : this.#small.tryAcquire({ weight });
     if (permit?.ok) {
@@ -119,15 +111,7 @@ export class WriteWindow {
 
   /** Call it once per tick. Fails the waiting writes that have too little time left. */
   expire(nowMs: number): void {
-    if (!this.#driver.isCheckpointBehind) {
-      this.#movedBytes = 0;
-      for (const release of this.#unsaved.splice(0)) release();
-    }
-    for (const [write, { writer, untilMs }] of this.#deferred) {
-      if (this.#driver.isCheckpointBehind && nowMs < untilMs) continue;
-      this.#deferred.delete(write);
-      this.#enqueue(write, writer);
-    }
+    if (!this.#driver.isCheckpointBehind) for (const release of this.#unsaved.splice(0)) release();
     if (this.#waiters.size === 0) return;
     const due = [...this.#waiters].filter(
       (waiter) => this.#deadlineOf(waiter) - commitShare * waiter.timeoutMs <= nowMs,
@@ -141,8 +125,6 @@ export class WriteWindow {
   }
 
   close(): void {
-    for (const write of this.#deferred.keys()) write.settle({ kind: "shuttingDown" });
-    this.#deferred.clear();
     this.#fail([...this.#waiters], { kind: "shuttingDown" });
   }
 

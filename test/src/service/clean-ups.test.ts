@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { anyone } from "../../../src/machine/caller.ts";
 import type { CommandBody } from "../../../src/service/service.ts";
@@ -12,8 +11,14 @@ const deleting = (...keys: string[]) =>
   make.transaction([], Object.fromEntries(keys.map((key) => [key, null])));
 
 test.each([
-  ["a single delete", 0, make.remove("a/2")],
-  ["a whole prefix", 0, make.removeRange("a/")],
+  ["a single delete", 20, make.remove("a/2")],
+  ["a put", 40, make.put("a/3", "1")],
+  ["a put of a new key", 0, make.put("new", "1")],
+  ["a rollout", 30, make.rollout("b", "1")],
+  ["the end of a rollout", 30, make.endRollout("b", "promoted")],
+  ["an approval", 30, { kind: "reviewDecide", state: "approved", changes: [{ key: "b" }] }],
+  ["a rejection", 0, { kind: "reviewDecide", state: "rejected", changes: [{ key: "b" }] }],
+  ["a whole prefix", 70, make.removeRange("a/")],
   ["a transaction", 30, deleting("a/1", "a/2", "new")],
   ["a larger first branch", 40, { ...deleting("a/3"), otherwise: deleting("a/1").writes }],
   ["a larger second branch", 40, { ...deleting("a/1"), otherwise: deleting("a/3").writes }],
@@ -29,6 +34,19 @@ test.each([
   for (const [key, size] of Object.entries({ "a/1": 10, "a/2": 20, "a/3": 40, b: 30, c: 5 }))
     machine.do(make.put(key, "x".repeat(size)));
   expect(movedBytesOf(machine.tables, body, 100)).toBe(bytes);
+});
+
+test("the end of a lease counts the values of its keys", () => {
+  const machine = new MachineFixture(newestTables());
+  const { leaseId, fence } = machine.do(make.acquire("owner"));
+  const other = machine.do(make.acquireWith(leaseId, "other"));
+  for (const key of ["a", "b"]) machine.do(make.put(key, "x".repeat(20), { lease: leaseId }));
+  const endings = [
+    make.revoke(leaseId),
+    make.release("owner", leaseId, fence),
+    make.release("other", leaseId, other.fence),
+  ];
+  expect(endings.map((body) => movedBytesOf(machine.tables, body, 100))).toEqual([40, 40, 0]);
 });
 
 const options = { caller: anyone, requestId: null, timeoutMs: 5_000 };
@@ -48,39 +66,43 @@ function start(limits = {}) {
 }
 
 test.each([
-  ["range delete", part],
-  ["transaction", deleting],
-])("the next %s of a large value waits while the checkpoint is behind", async (_, remove) => {
-  const { cluster, isBehind, send, keysIn } = start();
-  for (let round = 0; round < 2; round++) {
-    for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(6_350)));
-    await send(make.put("small", "x".repeat(100)));
-
-    isBehind.mockReturnValue(true);
-    for (const key of ["a", "b", "small"]) await send(remove(key));
-    await cluster.tick(100);
-    expect(keysIn("config")).toEqual(["b"]);
-    isBehind.mockReturnValue(false);
-    await cluster.tick(10);
-    expect(keysIn("config")).toEqual([]);
+  ["delete", (key) => make.remove(key)],
+  ["replacement", (key) => make.put(key, "1")],
+  ["prefix delete", (key) => make.removeRange(key)],
+  ["part of a prefix delete", (key) => part(key)],
+  ["transaction", (key) => deleting(key)],
+  ["revocation", (_, leaseId) => make.revoke(leaseId)],
+])("a %s waits if large values fill the window, and a small one passes it", async (_, remove) => {
+  const { cluster, node, isBehind, send } = start();
+  const sizes = { a: 12_000, b: 12_000, c: 12_000, small: 100 };
+  const leases = {};
+  for (const [key, size] of Object.entries(sizes)) {
+    const granting = node.execute(make.lease(60_000), options);
+    await cluster.tick(1);
+    leases[key] = (await granting).value.leaseId;
+    await send(make.put(key, "x".repeat(size), { lease: leases[key] }));
   }
+
+  isBehind.mockReturnValue(true);
+  const done: string[] = [];
+  for (const key of Object.keys(sizes))
+    void node.execute(remove(key, leases[key]), options).then(({ ok }) => ok && done.push(key));
+  await cluster.tick(200);
+  expect(done.toSorted()).toEqual(["a", "b", "small"]);
+  isBehind.mockReturnValue(false);
+  await cluster.tick(10);
+  expect(done.at(-1)).toBe("c");
 });
 
-test.each([
-  ["succeeds if the checkpoint stays behind", (cluster) => cluster.tick(200), { ok: true }],
-  ["fails if its node stops", (cluster) => cluster.stop(), { error: { kind: "shuttingDown" } }],
-])("a burst of transactions over large values %s", async (_, proceed, result) => {
-  const { cluster, node, isBehind, send } = start();
-  const keys = ["a", "b", "c"];
-  for (const key of keys) await send(make.put(key, "x".repeat(6_400)));
+test("a delete that finds no space in time fails, and leaves its key", async () => {
+  const { cluster, node, isBehind, send, keysIn } = start();
+  for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(25_600)));
   isBehind.mockReturnValue(true);
-  const results = [];
-  for (const key of keys)
-    void node.execute(deleting(key), options).then((each) => results.push(each));
-  await cluster.tick(1);
-  await proceed(cluster);
-  await setImmediate();
-  expect(results).toMatchObject([result, result, result]);
+  await send(make.remove("a"));
+  const second = node.execute(make.remove("b"), options);
+  await cluster.tick(500);
+  expect(await second).toMatchObject({ error: { kind: "overloaded", limit: "uncommittedLimit" } });
+  expect(keysIn("config")).toEqual(["b"]);
 });
 
 test("a compaction waits while the checkpoint is behind, and leases still expire on time", async () => {

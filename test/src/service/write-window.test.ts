@@ -81,7 +81,12 @@ function fixture() {
     proposals.take(1);
     proposals.placed([proposed.length], toTerm(1));
   };
-  const driver = { propose, raft: { status }, isCheckpointBehind: false };
+  const driver = {
+    propose,
+    tables: { get: () => undefined },
+    raft: { status },
+    isCheckpointBehind: false,
+  };
   const window = new WriteWindow(driver as never, { monotonicMs: () => nowMs }, 6_400);
   return {
     window,
