@@ -515,8 +515,8 @@ export function transferProblem(
         code: "no_transfer_target",
         detail:
           to === null
-            ? "No other voter has responded recently."
-            : `${to} is not a voter, or has not responded recently. GET /v1/cluster lists the voters.`,
+            ? "No other voter responds and has caught up."
+            : `${to} is not a voter, does not respond, or has not caught up. GET /v1/cluster lists the voters.`,
       };
     case "inProgress":
       return {

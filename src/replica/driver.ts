@@ -384,6 +384,15 @@ export class Driver<Applied extends EntryResult = EntryResult> {
     if (to !== undefined) this.#input({ kind: "transferWanted", to });
   }
 
+  /**
+   * Makes a leader append an entry that changes nothing. Returns the first index that no member can
+   * have stored yet.
+   */
+  appendClockEntry(): number {
+    this.#input({ kind: "clockEntryWanted" });
+    return this.#raft.status.lastIndex + 1;
+  }
+
   /** Writes the applied state to disk as soon as possible. */
   requestCheckpoint(): void {
     this.#writer.requestCheckpoint();

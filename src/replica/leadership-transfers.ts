@@ -5,7 +5,7 @@ export type LeadershipTransferResult =
   /** Also the result of a transfer to the current leader. */
   | { readonly kind: "transferred"; readonly leaderId: NodeId; readonly term: Term }
   | { readonly kind: "notLeader"; readonly leaderId: NodeId | null }
-  /** No voter, or not the requested one, has responded within an election timeout. */
+  /** No voter, or not the requested one, responds and has caught up. */
   | { readonly kind: "noTarget" }
   | { readonly kind: "inProgress" }
   /** Aborted after an election timeout. This node is still the leader. */

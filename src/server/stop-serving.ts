@@ -35,10 +35,16 @@ export async function stopServing({ service, api, timers }: Parts, graceMs: numb
   await closed;
 }
 
-/** Lets a successor take over at once. Raft abandons a transfer after an election timeout. */
+/**
+ * Lets a successor take over at once. It gets an election timeout to catch up, and Raft abandons the
+ * transfer after another.
+ */
 async function handOver(service: KeyholdNode, graceMs: number): Promise<void> {
   const { status, options } = service.inside.raft;
   if (status.role !== "leader") return;
-  const timeoutMs = Math.min(options.tickMs * options.electionTicks, Math.max(drainMs, graceMs));
+  const timeoutMs = Math.min(
+    2 * options.tickMs * options.electionTicks,
+    Math.max(drainMs, graceMs),
+  );
   await service.transferLeadership(null, { caller: thisNode, timeoutMs });
 }

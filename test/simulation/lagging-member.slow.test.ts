@@ -77,6 +77,8 @@ async function calm(settings = {}) {
     keepWriting,
     change: (change, timeoutMs = 5000) =>
       resultOf(leader.process.service.changeMembership(change, { caller: anyone, timeoutMs })),
+    transfer: (to) =>
+      resultOf(leader.process.service.transferLeadership(to, { caller: anyone, timeoutMs: 5000 })),
     /** Why the leader would not let the node stop now. */
     blockerOf: async ({ id }) =>
       (await resultOf(leader.process.service.roster({ stop: id }))).obstacle,
@@ -143,6 +145,15 @@ describe.each([
     expect(await world.change({ kind: "remove", id: sound.id })).toMatchObject({ kind: "made" });
   });
 
+  test("a transfer to that voter is rejected", async () => {
+    const world = await calm();
+    const { leader, slow } = world;
+    slowDown(world, slow);
+    await world.burst();
+    expect(await world.transfer(slow.id)).toEqual({ kind: "noTarget" });
+    expect(leader.role).toBe("leader");
+  });
+
   test.each(["promote", "replace"])("%s waits until the learner has caught up", async (kind) => {
     const world = await calm();
     const { learner, sound } = world;
@@ -154,6 +165,62 @@ describe.each([
     });
     await world.pass(20);
     expect(await world.change({ kind, ...change })).toMatchObject({ kind: "made" });
+  });
+});
+
+describe("on an idle cluster, while a member's disk hangs", () => {
+  async function hanging(...names: readonly string[]) {
+    const world = await calm();
+    for (const name of names) world[name].disk.stall(600_000);
+    return world;
+  }
+
+  test("another voter may stop only once the disk works again", async () => {
+    const { slow, sound, blockerOf, pass } = await hanging("slow");
+    expect(await blockerOf(sound)).toMatch(new RegExp(`behind or stopping: ${slow.id}$`));
+    slow.disk.endStall();
+    await pass(1);
+    expect(await blockerOf(sound)).toBe(undefined);
+  });
+
+  test("that voter itself may stop, and can be removed", async () => {
+    const { slow, blockerOf, change } = await hanging("slow");
+    expect(await blockerOf(slow)).toBe(undefined);
+    expect(await change({ kind: "remove", id: slow.id })).toMatchObject({ kind: "made" });
+  });
+
+  test("a request for a permit ends although nothing commits", async () => {
+    const { leader, slow, sound, blockerOf } = await hanging("slow", "sound");
+    expect(await blockerOf(leader)).toMatch(new RegExp(`stopping: ${slow.id}, ${sound.id}$`));
+  });
+
+  test.each(["sound", "leader"])("the voter %s is not removed", async (name) => {
+    const world = await hanging("slow");
+    expect(await world.change({ kind: "remove", id: world[name].id })).toMatchObject({
+      refusal: { kind: "noLiveMajority", unreachable: [world.slow.id] },
+    });
+  });
+
+  test.each(["promote", "replace"])("%s gives that learner no vote", async (kind) => {
+    const { learner, sound, change } = await hanging("learner");
+    const ids = kind === "promote" ? { id: learner.id } : { id: sound.id, by: learner.id };
+    expect(await change({ kind, ...ids })).toMatchObject({ refusal: { kind: "notCaughtUp" } });
+  });
+
+  test("a transfer to that voter is rejected", async () => {
+    const { slow, transfer } = await hanging("slow");
+    expect(await transfer(slow.id)).toEqual({ kind: "noTarget" });
+  });
+
+  test.each([
+    ["slow", "sound"],
+    ["sound", "slow"],
+  ])("a leader that stops passes over %s, and hands over to %s", async (hung, other) => {
+    const world = await hanging(hung);
+    const { leader, runUntil } = world;
+    leader.stop({ downMs: null });
+    expect(await runUntil(() => world[other].role === "leader" || !leader.up, 10)).toBe(true);
+    expect(world[other].role).toBe("leader");
   });
 });
 

@@ -7,6 +7,8 @@ import type {
   MembershipChange,
   NodeId,
 } from "../../../src/raft/types.ts";
+import type { Driver } from "../../../src/replica/driver.ts";
+import type { LeadershipTransferResult } from "../../../src/replica/leadership-transfers.ts";
 import type { Report } from "../checks/finding.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
@@ -123,12 +125,15 @@ export class Operators {
     );
   }
 
-  /** Requests a leadership transfer to `to`, or to any node if null. Returns the current leader. */
-  handOver(to: NodeId | null): SimNode | null {
+  /**
+   * Requests a leadership transfer to `to`, or to any node if null. Returns the current leader.
+   * `isProven` skips the wait for the target, so that a fault can begin right after that wait.
+   */
+  handOver(to: NodeId | null, { isProven = false } = {}): SimNode | null {
     const leader = this.#cluster.leader();
     if (!leader?.process || leader.paused) return null;
     this.#count("transfersAsked");
-    if (this.#rest !== null) {
+    if (this.#rest !== null && !isProven) {
       requestTransfer(this.#someNode(leader), to, this.#rest, (ended) =>
         this.#count(`transfer.${ended}`),
       );
@@ -136,7 +141,15 @@ export class Operators {
     }
     leader.call(
       { what: "a transfer", withinMs: requestTimeoutMs },
-      (service) => service.transferLeadership(to, { caller: anyone, timeoutMs: requestTimeoutMs }),
+      (service) => {
+        if (!isProven)
+          return service.transferLeadership(to, { caller: anyone, timeoutMs: requestTimeoutMs });
+        const driver = service.inside as Driver;
+        const deadlineMs = driver.raft.status.monotonicMs + requestTimeoutMs;
+        return new Promise<LeadershipTransferResult>((settle) =>
+          driver.transferLeadership({ to, deadlineMs, settle }),
+        );
+      },
       ({ kind }) => this.#count(`transfer.${kind}`),
     );
     return leader;
@@ -164,7 +177,7 @@ export class Operators {
   /** Delays the leader's messages to its successor until the transfer has timed out. */
   #handOverUnreachable(to: SimNode): void {
     const { network, electionMs } = this.#cluster;
-    const leader = this.handOver(to.id);
+    const leader = this.handOver(to.id, { isProven: true });
     if (leader !== null && leader !== to)
       network.clog({ from: leader.index, to: to.index, durationMs: 1.5 * electionMs });
   }
@@ -183,7 +196,7 @@ export class Operators {
         network.clog({ from: peer.index, to: leader.index, durationMs: blindMs });
     scheduler.after(1.5 * heartbeatMs, () => {
       if (this.#cluster.calm || this.#cluster.leader() !== leader) return;
-      this.handOver(null);
+      this.handOver(null, { isProven: true });
       this.#cluster.probeNode(leader, (blindMs - 1.5 * heartbeatMs) / 2);
     });
   }

@@ -57,6 +57,18 @@ export const membershipMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "idle-disk-counts",
+    why: "On an idle cluster, a voter whose disk hangs counts as caught up, and another voter stops.",
+    caughtBy: "test/simulation/lagging-member.slow.test.ts",
+    edits: [
+      {
+        file: "src/service/cluster/catch-up.ts",
+        find: "driver.appendClockEntry()",
+        replace: "status.commitIndex",
+      },
+    ],
+  },
+  {
     name: "stop-request-shuts-down",
     why: "Machines that expire together are taken for a shutdown, and all voters stop.",
     caughtBy: stopRuns,

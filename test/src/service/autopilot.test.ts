@@ -1,14 +1,16 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { toNodeId } from "../../../src/raft/types.ts";
 import { Autopilot, nextChange } from "../../../src/service/cluster/autopilot.ts";
 
 const learner = toNodeId("d.i0123abcd");
 const options = { deadMs: 1000, onChanged: () => {}, stateOf: async () => "running" as const };
-const node = { monotonicMs: () => 0, isStopping: () => false };
+const node = { monotonicMs: () => 0, isStopping: () => false, nextTick: async () => {} };
 
 /** The leader of five voters. */
-function leading({ silent, learners = [], clusterSize = () => 5 }) {
+function leading({ silent, hung = "", learners = [], clusterSize = () => 5 }) {
   const started = [];
+  let lastIndex = 1;
   const membership = {
     voters: [..."abcde"],
     votersOutgoing: [],
@@ -19,16 +21,17 @@ function leading({ silent, learners = [], clusterSize = () => 5 }) {
   const driver = {
     raft: {
       options: { id: "a", tickMs: 50, electionTicks: 10 },
-      status: { commitIndex: 1, role: "leader", membership, memberships: [], appliedIndex: 1 },
+      status: { role: "leader", transferTo: null, membership, memberships: [], appliedIndex: 1 },
       progress: () =>
         [...membership.voters, ...learners].map((id) => ({
           id,
-          matchIndex: 1,
+          matchIndex: hung.includes(id) ? 1 : lastIndex,
           silentTicks: silent.includes(id) ? 11 : 0,
         })),
       promotionError: () => null,
     },
     tables: { get: () => ({}) },
+    appendClockEntry: () => ++lastIndex,
     changeMembership: ({ change }) => started.push(change),
   };
   const autopilot = new Autopilot(
@@ -52,7 +55,7 @@ test("a node that lost its volume registers, and replaces its old self", async (
   await expect.poll(() => joined.started).toEqual([{ kind: "replace", id: "d", by: learner }]);
 });
 
-test("a voter that was dead before a scale-down is removed only after a further silence", () => {
+test("a voter that was dead before a scale-down is removed only after a further silence", async () => {
   let size = 5;
   const { autopilot, started } = leading({
     silent: ["b"],
@@ -61,9 +64,21 @@ test("a voter that was dead before a scale-down is removed only after a further 
   autopilot.check(100, 0);
   size = 3;
   autopilot.check(19, 0);
+  await setImmediate();
   expect(started).toEqual([]);
   autopilot.check(1, 0);
+  await setImmediate();
   expect(started).toEqual([{ kind: "remove", id: "b" }]);
+});
+
+test.each([
+  ["removal", { silent: ["b"], hung: "cd", clusterSize: () => 3 }],
+  ["replacement", { silent: ["d"], hung: learner, learners: [learner] }],
+])("a %s does not start if the next voters need a disk that hangs", async (_, cluster) => {
+  const { autopilot, started } = leading(cluster);
+  autopilot.check(100, 0);
+  await setImmediate();
+  expect(started).toEqual([]);
 });
 
 test("a silent learner is removed early only if a namesake responds or joined later", () => {
@@ -117,7 +132,7 @@ test("no change lowers the number of further failures that a cluster of up to se
   expect([...kinds].sort()).toEqual(["promote", "remove", "replace"]);
 });
 
-test("one response of a voter restarts the count of its silence", () => {
+test("one response of a voter restarts the count of its silence", async () => {
   const silent = ["b"];
   const { autopilot, started } = leading({ silent, clusterSize: () => 3 });
   autopilot.check(19, 0);
@@ -125,7 +140,9 @@ test("one response of a voter restarts the count of its silence", () => {
   autopilot.check(1, 0);
   silent.push("b");
   autopilot.check(19, 0);
+  await setImmediate();
   expect(started).toEqual([]);
   autopilot.check(1, 0);
+  await setImmediate();
   expect(started).toEqual([{ kind: "remove", id: "b" }]);
 });

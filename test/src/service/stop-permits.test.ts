@@ -52,6 +52,7 @@ function leader(
       promotionError: () => null,
     },
     tables: { get: () => ({}) },
+    appendClockEntry: () => 5000,
     changeMembership: ({ change }) => started.push(change),
     transferLeadership: ({ to }) => successors.push(to),
   };
@@ -65,7 +66,11 @@ function leader(
       stateOf: async ({ id }) => states[id] ?? "running",
     },
     driver as never,
-    { monotonicMs: () => nowMs, isStopping: () => states["a"] === "stopping" },
+    {
+      monotonicMs: () => nowMs,
+      isStopping: () => states["a"] === "stopping",
+      nextTick: async () => {},
+    },
   );
   let nowMs = 0;
   const pass = (durationMs: number) => {
@@ -313,7 +318,7 @@ test("a leader that steps down while it queries the voters grants no permit", as
   const { status, stop } = leader("abc");
   const blocker = stop("c");
   status.role = "follower";
-  expect(await blocker).toMatch(/stepped down/);
+  expect(await blocker).toMatch(/leader is changing/);
 });
 
 test("a learner is promoted only if it responds that it is running, and is still needed then", async () => {
