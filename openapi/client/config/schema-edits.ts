@@ -33,13 +33,23 @@ export function withoutSchemaEdits(
   const origins = new Map<unknown, Origin>();
   const root = originOf(stored, shown, origins);
   const unmark = markStripped(origins, root);
+  const kept = new Set<Origin | undefined>();
+  const added = new Map<Fields, string>();
   let unmatched: string | undefined;
+
+  const keepWhole = (origin: Origin): void => {
+    kept.add(origin);
+    origin.parts?.forEach(keepWhole);
+  };
 
   const restore = (result: unknown, atPath: Origin | undefined, path: string[]): unknown => {
     const origin = origins.get(result) ?? atPath;
     // Two objects that look the same may have changed places, so their parents are not compared.
     const isLeaf = origin !== undefined && (origin.parts === undefined || Array.isArray(result));
-    if (isLeaf && origin.text === textOf(result)) return origin.stored;
+    if (isLeaf && origin.text === textOf(result)) {
+      keepWhole(origin);
+      return origin.stored;
+    }
     if (Array.isArray(result)) {
       if (Array.isArray(origin?.stored) && !canMatch(result, origin, origins))
         unmatched ??= path.join(".");
@@ -47,6 +57,8 @@ export function withoutSchemaEdits(
     }
     const parts = Array.isArray(origin?.stored) ? undefined : origin?.parts;
     if (!hasFields(result)) return result;
+    if (parts === undefined) added.set(result, path.join("."));
+    else kept.add(origin);
     const sources = Object.getOwnPropertySymbols(result).map((mark) => origins.get(mark) ?? origin);
     if (sources.some((source) => source !== origin)) unmatched ??= path.join(".");
     // The client's `json` may write an instance as something else, such as a long number.
@@ -59,6 +71,8 @@ export function withoutSchemaEdits(
   return (result) => {
     const value = root.edit === "none" ? result : restore(result, root, []);
     unmark();
+    const removed = [...origins.values()].filter((one) => one !== root && !kept.has(one));
+    unmatched ??= findCopy(added, removed.filter(hasStripped));
     return unmatched === undefined ? ok(value) : err(unmatched);
   };
 }
@@ -71,9 +85,7 @@ export function withoutSchemaEdits(
 function markStripped(origins: Map<unknown, Origin>, root: Origin): () => void {
   const marks = new Map<symbol, Fields>();
   for (const [shown, origin] of [...origins]) {
-    const parts = [...(origin.parts?.values() ?? [])];
-    if (origin === root || !hasFields(shown) || parts.every(({ text }) => text !== undefined))
-      continue;
+    if (origin === root || !hasFields(shown) || !hasStripped(origin)) continue;
     const mark = Symbol("has stripped fields");
     Reflect.set(shown, mark, true);
     origins.set(mark, origin);
@@ -82,6 +94,27 @@ function markStripped(origins: Map<unknown, Origin>, root: Origin): () => void {
   return () => {
     for (const [mark, shown] of marks) Reflect.deleteProperty(shown, mark);
   };
+}
+
+function hasStripped({ parts }: Origin): boolean {
+  return [...(parts?.values() ?? [])].some(({ text }) => text === undefined);
+}
+
+/**
+ * A clone, or a copy that is made field by field, has no symbol. So a new object that repeats a field
+ * of a removed one may be that object in a new place. Returns its path.
+ */
+function findCopy(
+  added: ReadonlyMap<Fields, string>,
+  removed: readonly Origin[],
+): string | undefined {
+  const idOf = (name: string, text: Origin["text"]) => `${JSON.stringify(name)}:${String(text)}`;
+  const known = new Set(
+    removed.flatMap(({ parts = [] }) => Array.from(parts, ([name, { text }]) => idOf(name, text))),
+  );
+  const repeats = ([name, field]: [string, unknown]) =>
+    field !== undefined && known.has(idOf(name, textOf(field)));
+  return [...added].find(([fields]) => Object.entries(fields).some(repeats))?.[1];
 }
 
 /**

@@ -148,6 +148,27 @@ test.each<[...Case, unknown]>([
     (v) => ({ c: resize(v.a) }),
     { c: { size: 24 } },
   ],
+  [
+    "replaces an object with an unrelated one",
+    { a },
+    pools,
+    () => ({ c: { size: 2 } }),
+    { c: { size: 2 } },
+  ],
+  [
+    "adds an object like one that stays",
+    { a },
+    pools,
+    (v) => ({ ...v, c: { size: v.a.size } }),
+    { a, c: { size: 1 } },
+  ],
+  [
+    "adds an object like an item that stays",
+    { all: [a] },
+    z.object({ all: z.array(sized), main: sized.optional() }),
+    (v) => ({ ...v, main: { size: 1 } }),
+    { all: [a], main: { size: 1 } },
+  ],
   ["changes a default", a, withDefault, (v) => ({ ...v, tls: !v.tls }), { ...a, tls: false }],
   ["undoes a conversion", "7", z.coerce.bigint(), (v) => String(v + 1n), "8"],
   [
@@ -173,6 +194,15 @@ test.each<[...Case, string]>([
   ["adds to a filtered array", ["a", "b"], known, (v) => [...v, "a"], "invalid_request"],
   ["sets a field that only the output has", a, renamed, () => ({ name: "b" }), "invalid_request"],
   ["renames a copy", { a }, pools, (v) => ({ b: resize(v.a) }), "invalid_request"],
+  ["renames field by field", { a }, pools, (v) => ({ b: { size: v.a.size } }), "invalid_request"],
+  ["renames a clone", { a }, pools, (v) => ({ b: structuredClone(v).a }), "invalid_request"],
+  [
+    "moves a clone into another array",
+    { from: [a], to: [] },
+    z.record(z.string(), z.array(sized)),
+    (v) => ({ from: [], to: structuredClone(v.from) }),
+    "invalid_request",
+  ],
   [
     "copies one object over another",
     { a, b },
