@@ -70,8 +70,12 @@ export function defineImport(command: Command): void {
         const read = await readRedis(redis, session.flags);
         redis.disconnect();
         if (!read.ok) return fail("unavailable", read.error);
-        const entries = withPrefix(session.flags.prefix, read.value);
-        return entries.ok ? create(session, entries.value) : fail("usage", entries.error);
+        const entries = withPrefix(session.flags.prefix, read.value.entries);
+        if (!entries.ok) return fail("usage", entries.error);
+        const exit = await create(session, entries.value);
+        const { others } = read.value;
+        if (exit !== "ok" || others.length === 0) return exit;
+        return fail("partial", `left out Redis keys that are not strings: ${namesOf(others)}`);
       }),
     );
 }
@@ -103,11 +107,14 @@ async function create(
   const report = reportOf(plan, show, skipped.length === 0 ? undefined : "nothing to create");
   const exit = await writeOrPropose(session, { ...planned, plan, copiesTo }, report);
   if (exit !== "ok" || skipped.length === 0) return exit;
-  const more = skipped.length > namesShownMax ? ` and ${skipped.length - namesShownMax} more` : "";
-  const names = skipped.slice(0, namesShownMax).join(", ") + more;
   const apply = flags.prefix === "" ? "`keyhold apply`" : "`keyhold apply` with the same --prefix";
   return fail(
     "conflict",
-    `skipped keys that exist with a different value: ${names}. Use ${apply} to overwrite them`,
+    `skipped keys that exist with a different value: ${namesOf(skipped)}. Use ${apply} to overwrite them`,
   );
+}
+
+function namesOf(keys: readonly string[]): string {
+  const more = keys.length > namesShownMax ? ` and ${keys.length - namesShownMax} more` : "";
+  return keys.slice(0, namesShownMax).join(", ") + more;
 }

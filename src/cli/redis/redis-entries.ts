@@ -9,6 +9,12 @@ import { onEachPrimary } from "./primaries.ts";
 
 const scanCount = 500;
 
+type RedisEntries = {
+  readonly entries: ReadonlyMap<string, Typed>;
+  /** The matching Redis keys of other types, such as hashes. */
+  readonly others: readonly string[];
+};
+
 /**
  * Reads the Redis strings whose keys match a pattern, and removes the prefix `strip` from their
  * keys. As with files, valid JSON becomes JSON, other text a string, and anything else bytes.
@@ -16,16 +22,20 @@ const scanCount = 500;
 export async function readRedis(
   connection: RedisConnection,
   { match, strip }: { readonly match: string; readonly strip: string },
-): Promise<Result<ReadonlyMap<string, Typed>, string>> {
+): Promise<Result<RedisEntries, string>> {
   const entries = new Map<string, Typed>();
+  const others = new Set<string>();
   /** The Redis key of each entry. */
   const sources = new Map<string, string>();
   const add = async (redis: Redis, bytes: Buffer) => {
     const key = bytes.toString();
     if (!isUtf8(bytes))
       throw new Error(`the key ${JSON.stringify(key)} is not valid UTF-8. Exclude it with --match`);
-    const typed = await readString(redis, key);
-    if (typed === undefined) return;
+    const type = await redis.type(key);
+    if (type !== "string" && type !== "none") return void others.add(key);
+    const value = await redis.getBuffer(key);
+    // The key has expired since the scan.
+    if (value === null) return;
     const name = key.startsWith(strip) ? key.slice(strip.length) : key;
     // SCAN may return a key more than once.
     const earlier = sources.get(name) ?? key;
@@ -34,7 +44,7 @@ export async function readRedis(
         `${JSON.stringify(earlier)} and ${JSON.stringify(key)} have the same name after --strip. Narrow --match`,
       );
     sources.set(name, key);
-    entries.set(name, typed);
+    entries.set(name, typedString(key, value, say));
   };
   try {
     await onEachPrimary(connection, async (redis) => {
@@ -48,20 +58,7 @@ export async function readRedis(
   } catch (error) {
     return err(`cannot read from Redis: ${reasonOf(error)}`);
   }
-  return ok(entries);
-}
-
-async function readString(redis: Redis, key: string): Promise<Typed | undefined> {
-  const type = await redis.type(key);
-  // The key has expired since the scan.
-  if (type === "none") return undefined;
-  if (type !== "string") {
-    say(`Skipped ${key}: its Redis type is ${type}, and only strings are imported.`);
-    return undefined;
-  }
-  const bytes = await redis.getBuffer(key);
-  if (bytes === null) return undefined;
-  return typedString(key, bytes, say);
+  return ok({ entries, others: [...others].sort() });
 }
 
 /**

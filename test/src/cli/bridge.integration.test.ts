@@ -115,3 +115,17 @@ test.skipIf(!hasRedisServer)("keys come from a Redis, and none is overwritten", 
     expect.stringContaining("cannot read from Redis"),
   ]);
 });
+
+test.skipIf(!hasRedisServer)("an import that leaves out a hash exits with 12", async () => {
+  const env = { KEYHOLD_ENDPOINTS: cluster.endpoints.join() };
+  await redis.set("mixed:theme", "dark");
+  await redis.hset("mixed:db", "host", "db1");
+  const importing = (match: string) =>
+    keyhold(["import", "redis", "--from", url, "--match", match], { env });
+  expect(await importing("mixed:*")).toMatchObject({
+    status: 12,
+    stderr: expect.stringContaining("not strings: mixed:db"),
+  });
+  expect(await client.config.get("mixed:theme")).toMatchObject({ value: { value: "dark" } });
+  expect((await importing("mixed:t*")).status).toBe(0);
+});

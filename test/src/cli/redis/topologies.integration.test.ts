@@ -54,7 +54,7 @@ async function imported(url: string, strip = "") {
   const redis = connectRedis(url);
   const read = await readRedis(redis, { match: "*", strip });
   redis.disconnect();
-  return read.ok ? [...read.value.keys()].sort() : read.error;
+  return read.ok ? [...read.value.entries.keys()].sort() : read.error;
 }
 
 async function replicated() {
