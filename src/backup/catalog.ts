@@ -8,19 +8,19 @@
 //     keyhold-20261226T225600123Z-STORE-rREVISION.snapshot.index-N    written before `.verified`: the last log entry in the backup
 //     keyhold-restored-rREVISION                                      written before a restored store starts at that revision
 //
-// `lineage.ts` has the names that relate the stores to each other.
+// `ownership.ts` has the names that relate the stores to each other.
 import { basename, dirname } from "node:path";
 import { messageOf } from "../base/assert.ts";
 import { isFromFuture } from "../base/future.ts";
 import { directoryLocation, isDirectory } from "./directory-location.ts";
 import { firstRevision, type RevisionFloors } from "./first-revision.ts";
-import { isLineageName } from "./lineage.ts";
 import { FileRetained, type Location, LocationUnavailable } from "./location.ts";
 import {
   backupFor,
   type Catalog,
-  describeChoice,
+  describeOwner,
   type ListedBackup,
+  markPrefix,
   ownershipOf,
 } from "./ownership.ts";
 import { type S3Settings, s3Location } from "./s3-location.ts";
@@ -29,8 +29,6 @@ export type Backup = ListedBackup & {
   readonly bytes: number;
   readonly isConfirmed: boolean;
   readonly isExtra: boolean;
-  /** The last log entry that it includes. Releases before 2.0.0 did not record it. */
-  readonly logIndex?: number | undefined;
 };
 
 /**
@@ -115,15 +113,15 @@ function indexMarksIn(names: readonly string[]) {
 
 /**
  * The names from which `ownershipOf` and the check before a restore reach the same results as from
- * all: the lineage, and each store's oldest, newest and newest verified backup.
+ * all: the marks of the stores, and each store's newest and newest verified backup.
  */
 export function essentialNames({ backups, names }: Catalog): readonly string[] {
   const kept = [...new Set(backups.map(({ storeId }) => storeId))].flatMap((id) => {
     const own = backups.filter(({ storeId }) => storeId === id);
-    return [...new Set([own[0], own.find(({ isVerified }) => isVerified), own.at(-1)])];
+    return [...new Set([own[0], own.find(({ isVerified }) => isVerified)])];
   });
   return [
-    ...names.filter(isLineageName),
+    ...names.filter((name) => name.startsWith(markPrefix)),
     ...indexMarksIn(names).flatMap(({ mark, name }) =>
       kept.some((backup) => backup?.name === name) ? [mark] : [],
     ),
@@ -199,13 +197,11 @@ export async function removeBackup(
 export type FoundSnapshot = {
   readonly location: Location;
   readonly name: string;
-  /**
-   * Set if the location has backups of other stores that are not replaced, or if this backup is from
-   * the future. Show it to the user.
-   */
+  /** Set if the location has several stores, and none was chosen. It says how to choose. */
   readonly choice?: string | undefined;
-  /** Set if the choice is open: the newest backups of the other candidates. */
+  /** With `choice`, the newest backups of the other stores. */
   readonly rivals?: readonly string[] | undefined;
+  readonly warning?: string | undefined;
 };
 
 /** What a path or URL leads to. Without a `name`, it is a directory or a prefix. */
@@ -234,7 +230,7 @@ export async function resolveSource(url: string, s3: S3Settings): Promise<Snapsh
 /** `findCandidates` for a restore, which rejects if the choice is open. */
 export async function findSnapshot(url: string, s3: S3Settings): Promise<FoundSnapshot> {
   const found = await findCandidates(url, s3);
-  if (found.rivals === undefined) return found;
+  if (found.choice === undefined) return found;
   throw new Error(found.choice);
 }
 
@@ -248,26 +244,22 @@ export async function findCandidates(url: string, s3: S3Settings): Promise<Found
   return findInCatalog(location, await readCatalog(location), "");
 }
 
-/** Throws if it has no backup to restore. See `ownershipOf` for `chosen`. */
+/** Throws if it has no backup to restore. `chosen` counts only among several candidates. */
 export function findInCatalog(location: Location, catalog: Catalog, chosen: string): FoundSnapshot {
-  const ownership = ownershipOf(catalog, chosen);
-  const { candidates } = ownership;
-  const choice = describeChoice(ownership, location.url);
+  const ownership = ownershipOf(catalog);
+  const candidates = ownership.candidates.includes(chosen) ? [chosen] : ownership.candidates;
   const [name, ...rivals] = new Set(
-    candidates
-      .flatMap(({ storeId }) => backupFor(ownership, storeId) ?? [])
-      .sort(newestFirst)
-      .map((backup) => backup.name),
+    candidates.flatMap((id) => backupFor(ownership, id)?.name ?? []),
   );
   if (name === undefined) {
-    const whose = candidates[0] === undefined ? "" : ` of store ${candidates[0].storeId}`;
-    throw new Error(
-      `it is not a file, and holds no verified backup${whose}${choice === undefined ? "" : `. ${choice}`}`,
-    );
+    const whose = candidates.length === 1 ? ` of store ${candidates[0]}` : "";
+    throw new Error(`it is not a file, and holds no verified backup${whose}`);
   }
-  if (candidates.length > 1) return { location, name, choice, rivals };
-  const warnings = [choice, futureWarning(catalog, name)].filter((text) => text !== undefined);
-  return { location, name, choice: warnings.join(". ") || undefined, rivals: undefined };
+  if (candidates.length === 1) return { location, name, warning: futureWarning(catalog, name) };
+  const choice =
+    `${describeOwner(ownership, location.url)}. Name the file of a backup. ` +
+    "Or, on nodes that replace one of these stores, name that store in KEYHOLD_TAKE_OVER_FROM";
+  return { location, name, choice, rivals };
 }
 
 /** Without a log index, the date decides between equal revisions. */

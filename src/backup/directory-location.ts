@@ -1,5 +1,5 @@
 import { constants } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { callsFor, type FileCalls } from "../system/files.ts";
 import { HelperUnavailable, helperOnDemand } from "../system/helper-process.ts";
 import { type Location, LocationUnavailable } from "./location.ts";
@@ -10,20 +10,26 @@ const readBytes = 256 * 1024;
 const unsyncedBytesMax = 16 * 1024 * 1024;
 
 /**
- * The first write creates the directory, but not its parents: a missing parent usually means a
- * missing mount. A call that hangs rejects with LocationUnavailable.
+ * It never creates the directory, because a missing one may be a missing mount. A listing or a write
+ * then rejects with LocationUnavailable, as does a call that hangs.
  */
 export function directoryLocation(url: string, helper = backups): Location {
   const directory = resolve(url);
   const run = <T>(action: (calls: FileCalls) => Promise<T>) =>
     callsFor(directory, helper).then(action).catch(rethrow);
+  const explainMissing = (error: NodeJS.ErrnoException): never => {
+    if (error.code !== "ENOENT") throw error;
+    throw new LocationUnavailable(
+      "the directory does not exist. Mount it, or create it if it is new",
+    );
+  };
   return {
     url: url.replace(/(?<=.)\/+$/, ""),
     list: (prefix) =>
       run(async (calls) => {
-        const names = await calls.call("readdir", directory).catch(ignoring("ENOENT"));
+        const names = await calls.call("readdir", directory).catch(explainMissing);
         const files = [];
-        for (const name of names?.filter((each) => each.startsWith(prefix)) ?? []) {
+        for (const name of names.filter((each) => each.startsWith(prefix))) {
           // Another node may remove it meanwhile.
           const found = await calls.call("stat", join(directory, name)).catch(ignoring("ENOENT"));
           if (found && (found.mode & constants.S_IFMT) === constants.S_IFREG)
@@ -46,10 +52,7 @@ export function directoryLocation(url: string, helper = backups): Location {
     },
     write: (name, chunks) =>
       run(async (calls) => {
-        await calls
-          .call("mkdir", directory, { mode: 0o700 })
-          .then(() => syncDirectory(calls, dirname(directory)), ignoring("EEXIST"));
-        const file = await open(calls, join(directory, name), "wx");
+        const file = await open(calls, join(directory, name), "wx").catch(explainMissing);
         try {
           let unsyncedBytes = 0;
           for await (const chunk of chunks) {

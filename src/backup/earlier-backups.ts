@@ -11,6 +11,7 @@ import { SettingContradicted } from "../bootstrap/errors.ts";
 import type { BackupCheck, PeerReports } from "../bootstrap/ports.ts";
 import { bestSurvivor, restoringFounder } from "../bootstrap/restoring-founder.ts";
 import type { Keyring } from "../security/encryption.ts";
+import type { ProtectionSettings } from "../settings/protections.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import type { InstanceSet } from "../transport/cluster-info.ts";
 import {
@@ -22,6 +23,7 @@ import {
 } from "./catalog.ts";
 import { type Location, LocationUnavailable } from "./location.ts";
 import { type Catalog, ownershipOf } from "./ownership.ts";
+import { checkProtections } from "./required-protections.ts";
 import {
   backupElsewhere,
   type Founding,
@@ -29,15 +31,15 @@ import {
   type Listing,
   laterBackup,
   type Origin,
-  takeOverSetting,
 } from "./restore-check.ts";
 import { headOf, InvalidSnapshot } from "./snapshot-reader.ts";
-import { takeoverBlocker } from "./takeover.ts";
+import { claimBlocker } from "./takeover.ts";
 
 type Settings = Pick<
   NodeSettings,
   "nodeId" | "restoreFrom" | "recoverStore" | "abandonStore" | "takeOverFrom"
->;
+> &
+  ProtectionSettings;
 
 type Sources = {
   /** Undefined if the node makes no backups. */
@@ -55,8 +57,7 @@ export type FirstState = {
   readonly origin: Origin | undefined;
   /** Undefined for an empty store, and for a survivor's log. */
   readonly snapshot?: Required<SnapshotSource> | undefined;
-  /** Set if the snapshot's location has backups of other stores that are not replaced. */
-  readonly choice?: string | undefined;
+  readonly warning?: string | undefined;
   /** What the first state was compared with. */
   readonly listings: readonly Listing[];
 };
@@ -124,7 +125,21 @@ export class EarlierBackups implements BackupCheck {
       ? this.#listings(others, { hasSources: false })
       : this.firstState(others);
     if (!checked.ok) return this.#published(checked);
-    return this.#published(ok(founder === undefined ? [] : others));
+    const taken = this.#takenLocation(others, founder === undefined);
+    return this.#published(taken ? err(taken) : ok(founder === undefined ? [] : others));
+  }
+
+  /** The wait if another store owns the `KEYHOLD_BACKUP_TO` of any node. */
+  #takenLocation(others: readonly LocationReport[], startsAtOne: boolean): Wait | undefined {
+    const targets = [...this.#locations(), ...others].filter(({ isSource }) => !isSource);
+    for (const { url, catalog } of listingsIn(targets)) {
+      const ownership = ownershipOf(catalog);
+      const detail = claimBlocker(ownership, url, startsAtOne ? "" : this.#settings.takeOverFrom);
+      const abandon = `. To replace it with an empty store, also set KEYHOLD_ABANDON_STORE=${ownership.owner ?? "ID"}`;
+      if (detail !== undefined)
+        return { reason: "other_store", detail: startsAtOne ? detail + abandon : detail };
+    }
+    return undefined;
   }
 
   /**
@@ -181,30 +196,23 @@ export class EarlierBackups implements BackupCheck {
   }
 
   #checked(state: FirstState, chosenBy: Founding["chosenBy"]): Result<FirstState, Wait> {
-    const { nodeId: node, abandonStore, takeOverFrom } = this.#settings;
-    const founding = { node, origin: state.origin, chosenBy, abandonStore, takeOverFrom };
+    const { nodeId: node, abandonStore } = this.#settings;
+    const founding = { node, origin: state.origin, chosenBy, abandonStore };
     const blocker = foundingBlocker(founding, state.listings);
     return blocker === undefined ? ok(state) : err(blocker);
   }
 
   /**
-   * All listings, once every location has responded and `KEYHOLD_TAKE_OVER_FROM` is valid. Without
-   * `hasSources`, it leaves out `KEYHOLD_RESTORE_FROM`, which may be left from an earlier restore.
+   * All listings, once every location has responded. Without `hasSources`, it leaves out
+   * `KEYHOLD_RESTORE_FROM`, which may be left from an earlier restore.
    */
   #listings(
     others: readonly LocationReport[],
     { hasSources }: { readonly hasSources: boolean },
   ): Result<readonly Listing[], Wait> {
-    const { takeOverFrom } = this.#settings;
     const reports = [...this.#locations(), ...others].filter((one) => hasSources || !one.isSource);
     const unlisted = reports.find(({ names }) => names === undefined);
-    if (unlisted !== undefined) return err(unavailable(unlisted));
-
-    const own = this.#catalog?.latest();
-    const misnamed =
-      own?.ok &&
-      takeoverBlocker(ownershipOf(own.value, takeOverFrom), this.location?.url ?? "", takeOverFrom);
-    return misnamed ? err({ reason: "other_store", detail: misnamed }) : ok(listingsIn(reports));
+    return unlisted === undefined ? ok(listingsIn(reports)) : err(unavailable(unlisted));
   }
 
   /** The source comes first, so that it counts if both settings name one location. */
@@ -234,7 +242,7 @@ export class EarlierBackups implements BackupCheck {
     const own = this.#catalog?.latest();
     const takeOver =
       own?.ok && own.value.backups.length > 0
-        ? `, with ${takeOverSetting(ownershipOf(own.value))}`
+        ? `, with KEYHOLD_TAKE_OVER_FROM=${ownershipOf(own.value).owner ?? "ID"}`
         : "";
     return {
       reason: "no_surviving_log",
@@ -268,23 +276,26 @@ function offerReader(
 
 async function offerIn(
   { location, name: file }: SnapshotSource,
-  { nodeId: node, takeOverFrom }: Settings,
+  settings: Settings,
   masterKeys: Keyring | undefined,
 ): Promise<Offer> {
-  // Reading the first line also finds a missing key, while the nodes have agreed to nothing.
-  const open = async (name: string) => ({
-    origin: await headOf({ read: () => location.read(name), masterKeys }),
-    snapshot: { location, name },
-  });
+  const { nodeId: node, takeOverFrom } = settings;
+  // This finds a missing key or protection while the nodes have agreed to nothing.
+  const open = async (name: string) => {
+    const snapshot = { read: () => location.read(name), masterKeys };
+    const origin = await headOf(snapshot);
+    await checkProtections(snapshot, settings);
+    return { origin, snapshot: { location, name } };
+  };
   if (file !== undefined) return { listing: undefined, backup: await open(file).then(ok, err) };
 
   const catalog = await readCatalog(location);
   const openNewest = async () => {
-    const { name, choice, rivals } = findInCatalog(location, catalog, takeOverFrom);
-    if (rivals !== undefined) throw new OpenChoice(choice);
+    const { name, choice, warning } = findInCatalog(location, catalog, takeOverFrom);
+    if (choice !== undefined) throw new OpenChoice(choice);
     // It is compared by its name, like the others.
     const origin = catalog.backups.find((backup) => backup.name === name);
-    return { ...(await open(name)), origin, choice };
+    return { ...(await open(name)), origin, warning };
   };
   const backup = await openNewest().then(ok, err);
   return { listing: { node, url: location.url, catalog }, backup };
@@ -312,7 +323,7 @@ function unavailable({ node, url, isSource, error = "no response yet" }: Locatio
   const detail = isSource
     ? `${node} cannot read the backups in ${url}: ${error}. Check KEYHOLD_RESTORE_FROM and its credentials`
     : `${node} cannot check ${url} for the backups of an earlier store: ${error}. ` +
-      "No cluster is founded until it can be listed. Check KEYHOLD_BACKUP_TO and its credentials, or start without that setting";
+      "No cluster is founded until it can be listed. Check KEYHOLD_BACKUP_TO, and its mount or credentials";
   return { reason: "backups_unavailable", detail };
 }
 

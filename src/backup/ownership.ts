@@ -1,13 +1,21 @@
-/**
- * Decides what each store in a backup location is. Running nodes, founding nodes, restores and
- * `doctor` all use `ownershipOf`, so they agree. It does no I/O.
- */
-import { hasKnownAncestry, type Lineage, parseLineage, relativesOf } from "./lineage.ts";
+// A backup location has one current store, its owner, and only a takeover changes that. Empty files
+// record it:
+//
+//     keyhold-store-ID                        this store uses the location
+//     keyhold-store-ID-from-OLD-rREVISION     the same, for a store that was restored from OLD
+//     keyhold-store-ID-owns-NUMBER            it took the location over; the highest number counts
+//     keyhold-store-ID-owns-NUMBER-not-OLD    the same, and that replaced OLD
+//
+// No file is ever changed, so they need no conditional writes, and suit a bucket with a retention
+// policy. Nodes, restores and `doctor` all read them with `ownershipOf`, which does no I/O.
+import { formatAge } from "../base/age.ts";
 
 export type ListedBackup = {
   readonly name: string;
   readonly storeId: string;
   readonly revision: number;
+  /** The last log entry that it includes. Releases before 2.0.0 did not record it. */
+  readonly logIndex?: number | undefined;
   readonly createdAtMs: number;
   readonly isVerified: boolean;
 };
@@ -20,152 +28,84 @@ export type Catalog = {
   readonly names: readonly string[];
 };
 
-export type Role =
-  /** It made the last takeover. Before any takeover, the first store is the owner. */
-  | "owner"
-  /** A takeover has replaced it. */
-  | "replaced"
-  /** It appeared while the owner kept serving. */
-  | "copy"
-  /** The owner has not seen it, and it did not take over. It is a drill, or clients now use it. */
-  | "undecided";
-
-export type ListedStore = {
-  readonly storeId: string;
-  readonly role: Role;
-  readonly from: string | undefined;
-  /** The lowest revision that the location shows of it. It orders the stores. */
-  readonly firstRevision: number;
-  /** The highest revision first. */
-  readonly backups: readonly ListedBackup[];
-};
-
-export type Ownership = {
-  /** Undefined until there is a backup or a takeover. */
+export type Ownership = Pick<Catalog, "backups"> & {
+  /** The store of the last takeover. Before any takeover, the only store, if there is just one. */
   readonly owner: string | undefined;
+  /**
+   * The owner, or all stores of a location that has several and no takeover. Releases before 2.0.0
+   * left such locations. Only an operator can choose among their stores.
+   */
+  readonly candidates: readonly string[];
   /** The number of the last takeover, or 0. */
   readonly takeover: number;
-  /** By id, the earliest first. */
-  readonly stores: ReadonlyMap<string, ListedStore>;
-  /** The stores that may have the current data. Only an operator can choose among several. */
-  readonly candidates: readonly ListedStore[];
-  readonly lineage: Lineage;
+  /** The stores that must not serve: all but the owner that any takeover names. */
+  readonly replaced: readonly string[];
+  /** The stores that have written here, each with the one that it came from. */
+  readonly users: ReadonlyMap<string, string | undefined>;
 };
 
-type Facts = Omit<ListedStore, "role">;
+export type StoreOrigin = {
+  readonly storeId: string;
+  /** The store that it was restored or recovered from, or that it abandoned, and its first revision. */
+  readonly from?: { readonly storeId: string; readonly revision: number } | undefined;
+};
 
-/** `chosen` is the value of `KEYHOLD_TAKE_OVER_FROM`, which narrows the candidates. */
-export function ownershipOf({ backups, names }: Catalog, chosen = ""): Ownership {
-  const lineage = parseLineage(names);
-  const { takeovers, outlives } = lineage;
-  const facts = factsOf(backups, lineage);
-  // Of two takeovers at the same moment, every reader must prefer the same one.
-  const [last] = takeovers.toSorted(
-    (a, b) => b.number - a.number || (a.storeId < b.storeId ? -1 : 1),
+export const markPrefix = "keyhold-store-";
+const originPattern = /^keyhold-store-([0-9a-z]+)(?:-from-([0-9a-z]+)-r\d{1,16})?$/;
+const takeoverPattern = /^keyhold-store-([0-9a-z]+)-owns-(\d{1,15})(?:-not-([0-9a-z]+))?$/;
+
+export function originName({ storeId, from }: StoreOrigin): string {
+  return `${markPrefix}${storeId}${from ? `-from-${from.storeId}-r${from.revision}` : ""}`;
+}
+
+export function takeoverName(storeId: string, number: number, replaces?: string): string {
+  return `${markPrefix}${storeId}-owns-${number}${replaces ? `-not-${replaces}` : ""}`;
+}
+
+export function ownershipOf({ backups, names }: Catalog): Ownership {
+  const users = new Map<string, string | undefined>(backups.map((one) => [one.storeId, undefined]));
+  const withBackups = [...users.keys()];
+  for (const name of names) {
+    const [, storeId, from] = originPattern.exec(name) ?? [];
+    if (storeId !== undefined) users.set(storeId, users.get(storeId) ?? from);
+  }
+
+  const takeovers = names
+    .flatMap((name) => {
+      const [, storeId, number, replaces] = takeoverPattern.exec(name) ?? [];
+      return storeId === undefined ? [] : [{ storeId, number: Number(number), replaces }];
+    })
+    // Of two takeovers at the same moment, every reader must prefer the same one.
+    .sort((a, b) => b.number - a.number || (a.storeId < b.storeId ? -1 : 1));
+  const [last] = takeovers;
+  const sharing = withBackups.length > 0 ? withBackups : [...users.keys()];
+  const candidates = last === undefined ? sharing : [last.storeId];
+  const owner = candidates.length === 1 ? candidates[0] : undefined;
+  const named = new Set(
+    takeovers.flatMap(({ storeId, replaces }) => [storeId, replaces ?? storeId]),
   );
-  const hasServed = ({ storeId, backups }: Facts, i: number) =>
-    backups.length > 0 || facts.slice(i + 1).some((later) => outlives(storeId, later.storeId));
-  const owner = (last ?? facts.find(hasServed))?.storeId;
-
-  const roleOf = (id: string): Role => {
-    if (id === owner) return "owner";
-    if (takeovers.some(({ storeId, replaces }) => id === storeId || id === replaces))
-      return "replaced";
-    // Only the owner's word counts: a drill also sees production's real successor appear.
-    return owner !== undefined && outlives(owner, id) ? "copy" : "undecided";
-  };
-  const all = facts.map((store): ListedStore => ({ ...store, role: roleOf(store.storeId) }));
-  const stores = new Map(all.map((store) => [store.storeId, store]));
-
-  const open = [...all.filter(({ role }) => role === "owner"), ...all.filter(isContender)];
-  const named = stores.get(chosen);
-  const candidates = canBeTakenOver(named)
-    ? [named, ...possibleSuccessors({ lineage, stores }, named)]
-    : open.filter((store) => !open.some((next) => hasFollowed(next, store, { lineage, stores })));
-  return { owner, takeover: last?.number ?? 0, stores, candidates, lineage };
+  const replaced = [...named].filter((id) => id !== owner);
+  return { backups, owner, candidates, takeover: last?.number ?? 0, replaced, users };
 }
 
-function isContender({ role, backups }: ListedStore): boolean {
-  return role === "undecided" && backups.length > 0;
-}
-
-/**
- * The later stores that `store` has not seen. Clients may have moved to one without a takeover. A
- * store is unrelated only if files say so, because a copy of the location may lack the empty ones.
- */
-export function possibleSuccessors(
-  { lineage, stores }: Pick<Ownership, "lineage" | "stores">,
-  store: ListedStore,
-): readonly ListedStore[] {
-  const relatives = relativesOf(lineage, store.storeId);
-  return [...stores.values()]
-    .filter((next) => isContender(next) && next.firstRevision > store.firstRevision)
-    .filter(({ storeId }) => relatives.has(storeId) || !hasKnownAncestry(lineage, storeId))
-    .filter(({ storeId }) => !lineage.outlives(store.storeId, storeId));
-}
-
-function factsOf(all: readonly ListedBackup[], { origins, takeovers }: Lineage): readonly Facts[] {
-  const ids = new Set([
-    ...[...all, ...origins, ...takeovers].map(({ storeId }) => storeId),
-    ...takeovers.flatMap(({ replaces }) => replaces ?? []),
-  ]);
-  const facts = [...ids].sort().map((storeId) => {
-    const backups = all.filter((backup) => backup.storeId === storeId);
-    const restores = origins.filter((each) => each.storeId === storeId && each.from !== undefined);
-    const revisions = [...restores, ...backups.slice(-1)].map(({ revision }) => revision);
-    const firstRevision = revisions.length === 0 ? 0 : Math.min(...revisions);
-    return { storeId, from: restores[0]?.from, firstRevision, backups };
-  });
-  return facts.sort((a, b) => a.firstRevision - b.firstRevision);
-}
-
-/**
- * Whether `next` ran after `store`, and not beside it. This lets a script without a takeover
- * restore a cluster in place more than once: two stores do not listen at one address together.
- * Release 0.4.0 records a store without addresses, so it has only the order of the backups. A store
- * whose record is missing may have had any address, and may have seen `next` appear.
- */
-function hasFollowed(
-  next: ListedStore,
-  store: ListedStore,
-  { lineage, stores }: Pick<Ownership, "lineage" | "stores">,
-): boolean {
-  const backup = next.backups.find(({ isVerified }) => isVerified);
-  if (next.role === "owner" || backup === undefined || next.firstRevision <= store.firstRevision)
-    return false;
-  const isRecorded = (id: string) => lineage.origins.some(({ storeId }) => storeId === id);
-  if (!isRecorded(store.storeId) || !isRecorded(next.storeId)) return false;
-  if (lineage.outlives(store.storeId, next.storeId)) return false;
-  const source = stores.get(next.from ?? "");
-  if (source !== undefined && !canBeTakenOver(source)) return false;
-  if (store.backups.some(({ createdAtMs }) => createdAtMs > backup.createdAtMs)) return false;
-
-  const addresses = lineage.addressesOf(store.storeId);
-  return (
-    addresses.length === 0 ||
-    lineage.addressesOf(next.storeId).some((address) => addresses.includes(address))
-  );
-}
-
-/**
- * Whether `KEYHOLD_TAKE_OVER_FROM` can name this store. It acts only once, so a drill may inherit
- * it with production's settings. And the recovery of a staging clone must not stop production.
- */
-export function canBeTakenOver(store: ListedStore | undefined): store is ListedStore {
-  return store?.role === "owner" || store?.role === "undecided";
+/** Whether a store that runs may write backups. Until a takeover, none loses that to another. */
+export function mayWrite({ owner, takeover, users }: Ownership, storeId: string): boolean {
+  return owner === storeId || (takeover === 0 && users.has(storeId));
 }
 
 /**
  * The newest verified backup with a store's data. Until the store has one of its own, that is a
  * backup of the store that it came from.
  */
-export function backupFor({ stores }: Ownership, storeId: string): ListedBackup | undefined {
+export function backupFor(
+  { backups, users }: Ownership,
+  storeId: string,
+): ListedBackup | undefined {
   const ancestors = new Set([storeId]);
   for (const id of ancestors) {
-    const store = stores.get(id);
-    const backup = store?.backups.find(({ isVerified }) => isVerified);
+    const backup = backups.find((one) => one.storeId === id && one.isVerified);
     if (backup !== undefined) return backup;
-    if (store?.from !== undefined) ancestors.add(store.from);
+    ancestors.add(users.get(id) ?? id);
   }
   return undefined;
 }
@@ -178,33 +118,33 @@ export function backupsLeftOut(
   ownership: Ownership,
   origin: Pick<ListedBackup, "storeId" | "revision"> | undefined,
 ): readonly ListedBackup[] {
-  const isReplaced = ownership.stores.get(origin?.storeId ?? "")?.role === "replaced";
-  return ownership.candidates
-    .flatMap(({ storeId, backups }) => backups[0] ?? backupFor(ownership, storeId) ?? [])
-    .filter(({ storeId }) => storeId !== origin?.storeId)
-    .filter(({ revision }) => origin === undefined || isReplaced || revision > origin.revision)
+  const { backups, candidates, replaced } = ownership;
+  // An operator who starts from one of several candidates has chosen it.
+  if (origin !== undefined && candidates.includes(origin.storeId)) return [];
+  const isLater = ({ storeId, revision }: ListedBackup) =>
+    origin === undefined ||
+    (storeId !== origin.storeId &&
+      (replaced.includes(origin.storeId) || revision > origin.revision));
+  return candidates
+    .flatMap((id) => backups.find((one) => one.storeId === id) ?? backupFor(ownership, id) ?? [])
+    .filter(isLater)
     .sort((a, b) => b.revision - a.revision);
 }
 
-export const roleTexts: Readonly<Record<Role, string>> = {
-  owner: "the owner",
-  replaced: "replaced",
-  copy: "a copy",
-  undecided: "has not taken over",
-};
+/** A store's id, with the age of its newest backup. A recent one shows that the store runs. */
+export function describeStore({ backups }: Ownership, storeId: string, nowMs = Date.now()): string {
+  const times = backups.flatMap((one) => (one.storeId === storeId ? [one.createdAtMs] : []));
+  const age =
+    times.length === 0 ? "no backup" : `newest backup ${formatAge(nowMs - Math.max(...times))} old`;
+  return `${storeId} (${age})`;
+}
 
-/** Lists the stores that are not replaced, and says how to choose. Undefined without a choice. */
-export function describeChoice({ stores }: Ownership, url: string): string | undefined {
-  const entries = [...stores.values()].flatMap(({ storeId, role, backups: [newest] }) =>
-    role === "owner" || (role !== "replaced" && newest !== undefined)
-      ? [`${storeId} (${roleTexts[role]}; newest backup: ${newest?.name ?? "none"})`]
-      : [],
-  );
-  if (entries.length < 2) return undefined;
-  return (
-    `${url} holds backups of several stores: ${entries.join(", ")}. ` +
-    `To choose, name a backup's file, or make the store that clients last used the owner: ${takeOverCommand(url, "ID")}`
-  );
+/** A sentence without its full stop, for a location that has a store. */
+export function describeOwner(ownership: Ownership, url: string): string {
+  const stores = ownership.candidates.map((id) => describeStore(ownership, id)).join(", ");
+  return ownership.owner === undefined
+    ? `${url} has several stores, and no takeover says which is current: ${stores}`
+    : `${url} belongs to store ${stores}`;
 }
 
 /** `replaces` is for a location that may have no file of the new owner. */

@@ -17,8 +17,10 @@ import { removeUnfinishedStates } from "../storage/directory.ts";
 import { StorageError } from "../storage/errors.ts";
 import { peersFileName } from "../storage/peers-file.ts";
 import { firstRevision } from "./first-revision.ts";
+import { noLineage, type OfflineFounding, writeLineage } from "./lineage-file.ts";
 import { NewState } from "./new-state.ts";
 import { newCluster, offlineStorage, writeMemberIdentity } from "./restore.ts";
+import type { Origin } from "./restore-check.ts";
 import { pagesOf } from "./snapshot-writer.ts";
 import { type StoppedNode, withStoppedNode } from "./stopped-node.ts";
 
@@ -32,6 +34,10 @@ export type RecoveryPlan = {
   readonly masterKeys: Keyring | undefined;
   readonly revisionAbove: number | undefined;
   readonly delaysLocks: boolean;
+  /** Compares the end of the log with the backups, before anything is changed. It may reject. */
+  readonly check: (
+    origin: Origin,
+  ) => Promise<{ readonly founding: OfflineFounding; readonly known: number }>;
   /**
    * Only reports how far the directory has come, so that an operator can choose between survivors.
    */
@@ -94,21 +100,24 @@ export function recoverCluster(directory: string, plan: RecoveryPlan): Promise<S
         cipher,
       });
       const lastRevision = await loadSurvivor(state, node);
+      const lostStoreId = storeIdOf(standing.clusterId);
+      const origin = { storeId: lostStoreId, revision: lastRevision, logIndex: log.lastIndex };
+      const { founding, known } = await plan.check(origin);
       const wallTimeMs = Date.now();
-      const revision = firstRevision({
-        known: lastRevision,
-        above: plan.revisionAbove,
-        wallTimeMs,
-      });
+      const revision = firstRevision({ known, above: plan.revisionAbove, wallTimeMs });
       await state.convertTo({ ...cluster, revision, wallTimeMs, delaysLocks: plan.delaysLocks });
       await state.finish();
       rmSync(join(directory, peersFileName), { force: true });
+      await writeLineage(directory, cluster.storeId, {
+        ...noLineage,
+        founding: { ...founding, revision },
+      });
       writeMemberIdentity(directory, nodeId, cluster, former);
       return {
         ...survivor,
         recovered: {
           storeId: cluster.storeId,
-          lostStoreId: storeIdOf(standing.clusterId),
+          lostStoreId,
           lastRevision,
           revision,
         },

@@ -39,10 +39,9 @@ export async function leaveLostStore(
   if (memberName(former.nodeId) !== settings.nodeId) return;
   const storeId = storeIdOf(former.standing.clusterId);
   if (storeId !== recoverStore) {
-    const advice = `To recover this node's store, set it to ${storeId}. After a recovery, remove it`;
-    return options.log.warn(
+    return options.log.info(
       { storeId, recoverStore },
-      `KEYHOLD_RECOVER_STORE names another store, and has no effect here. ${advice}`,
+      `KEYHOLD_RECOVER_STORE names another store, and is ignored. To recover this node's store, set it to ${storeId}`,
     );
   }
 

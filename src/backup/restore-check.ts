@@ -9,18 +9,21 @@ import type { Wait } from "../base/waiting.ts";
 import {
   backupsLeftOut,
   type Catalog,
-  describeChoice,
+  describeOwner,
   type ListedBackup,
-  type Ownership,
   ownershipOf,
-  takeOverCommand,
 } from "./ownership.ts";
 
 /** One location, as one node has listed it. */
 export type Listing = { readonly node: string; readonly url: string; readonly catalog: Catalog };
 
 /** The state that a new cluster would start from. */
-export type Origin = { readonly storeId: string; readonly revision: number };
+export type Origin = {
+  readonly storeId: string;
+  readonly revision: number;
+  /** A change of identity raises this, and not the revision. Unknown for a backup of 1.3.0. */
+  readonly logIndex?: number | undefined;
+};
 
 export type Founding = {
   /** The node that builds the first state. */
@@ -33,7 +36,6 @@ export type Founding = {
    */
   readonly chosenBy: "file" | "location" | "log" | "nothing";
   readonly abandonStore: string;
-  readonly takeOverFrom: string;
 };
 
 type Sighting = { readonly listing: Listing; readonly backup: ListedBackup };
@@ -50,16 +52,12 @@ export function foundingBlocker(
   );
 }
 
-/** The newest backup of another store that clients may have used after the origin's. */
-export function laterStore(
-  origin: Origin,
+/** The newest backup of a current store that a cluster would lack if it started from `origin`. */
+function laterStore(
+  origin: Origin | undefined,
   listings: readonly Listing[],
-  chosen = "",
 ): Sighting | undefined {
-  return newestIn(
-    listings,
-    ({ catalog }) => backupsLeftOut(ownershipOf(catalog, chosen), origin)[0],
-  );
+  return newestIn(listings, ({ catalog }) => backupsLeftOut(ownershipOf(catalog), origin)[0]);
 }
 
 /** The newest backup of the origin's own store that is ahead of it. */
@@ -73,9 +71,14 @@ export function laterBackup(
       (backup) =>
         backup.isVerified === isVerified &&
         backup.storeId === origin.storeId &&
-        backup.revision > origin.revision,
+        (backup.revision - origin.revision ||
+          (backup.logIndex ?? 0) - (origin.logIndex ?? Number.POSITIVE_INFINITY)) > 0,
     ),
   );
+}
+
+export function highestRevision(listings: readonly Listing[]): number {
+  return Math.max(0, ...listings.map(({ catalog }) => catalog.backups[0]?.revision ?? 0));
 }
 
 /** Of the backups that `pick` takes from each listing, the first one with the highest revision. */
@@ -91,50 +94,46 @@ function newestIn(
     .sort((a, b) => b.backup.revision - a.backup.revision)[0];
 }
 
-function emptyStartBlocker(founding: Founding, listings: readonly Listing[]): Wait | undefined {
-  const { abandonStore, takeOverFrom } = founding;
-  // Without a takeover, the setting may be left over from the start of a store that became a copy.
-  const onlyAbandons = abandonStore !== "" && abandonStore !== takeOverFrom;
-  const latest = newestIn(listings, ({ catalog }) => {
-    const ownership = ownershipOf(catalog, takeOverFrom);
-    const roleOf = ({ storeId }: Origin) => ownership.stores.get(storeId)?.role;
-    const newest = catalog.backups.find((backup) => roleOf(backup) !== "replaced");
-    if (onlyAbandons && newest !== undefined && roleOf(newest) === "copy") return newest;
-    return backupsLeftOut(ownership, undefined)[0] ?? catalog.backups[0];
-  });
+function emptyStartBlocker(
+  { abandonStore }: Founding,
+  listings: readonly Listing[],
+): Wait | undefined {
+  // Of several stores in one location, the operator abandons one.
+  const others = listings.filter(
+    ({ catalog }) => !ownershipOf(catalog).candidates.includes(abandonStore),
+  );
+  const latest = laterStore(undefined, others);
   if (latest === undefined || latest.backup.storeId === abandonStore) return undefined;
 
-  const { storeId, revision } = latest.backup;
   const { url, catalog } = latest.listing;
-  const ownership = ownershipOf(catalog, takeOverFrom);
-  const abandon = `To start empty instead, set KEYHOLD_ABANDON_STORE=${storeId}`;
-  const advice =
-    ownership.stores.get(storeId)?.role === "copy"
-      ? `That store is a copy. To restore it, run ${takeOverCommand(url, storeId)}, and set KEYHOLD_RESTORE_FROM=${url}. ${abandon}`
-      : `To restore it, set KEYHOLD_RESTORE_FROM=${url}. ${abandon}. With either, set ${takeOverSetting(ownership)} to replace the old store. ` +
-        "If that store still runs elsewhere, give this cluster its own KEYHOLD_BACKUP_TO instead";
+  const ownership = ownershipOf(catalog);
+  const { storeId, revision } = latest.backup;
+  // A script may copy the id from this message, so it has one only if there is no choice.
+  const id = ownership.owner ?? "ID";
   return {
     reason: "empty_beside_backups",
     backup: { location: url, storeId, revision },
-    detail: `${backupsOf(latest)}, but the data directories are empty. ${advice}${choiceIn(latest)}`,
+    detail:
+      `${describeOwner(ownership, url)}, but the data directories are empty. Check that they are mounted. ` +
+      `To restore that store, set KEYHOLD_RESTORE_FROM=${url}. To start empty instead, set KEYHOLD_ABANDON_STORE=${id}. ` +
+      `With either, set KEYHOLD_TAKE_OVER_FROM=${id} to replace the old store. If that store still runs elsewhere, give this cluster its own KEYHOLD_BACKUP_TO instead`,
   };
 }
 
 function laterStoreBlocker(
   origin: Origin,
-  founding: Founding,
+  { node, abandonStore, chosenBy }: Founding,
   listings: readonly Listing[],
 ): Wait | undefined {
-  const { abandonStore, takeOverFrom, chosenBy } = founding;
-  const latest = laterStore(origin, listings, takeOverFrom);
+  const latest = laterStore(origin, listings);
   if (latest === undefined || latest.backup.storeId === abandonStore) return undefined;
+  const { storeId, revision } = latest.backup;
   const first = chosenBy === "log" ? "move all data directories away and " : "";
   return {
     reason: "other_store",
     detail:
-      `${backupsOf(latest)}, which is later than store ${origin.storeId} that this cluster is set to start from. ` +
-      `To restore the later store, ${first}${howToRestore(latest, founding.node)}. ` +
-      `To start without its data, set KEYHOLD_ABANDON_STORE=${latest.backup.storeId}${choiceIn(latest)}`,
+      `${latest.listing.url} holds backups of store ${storeId}, up to revision ${revision}, which is later than store ${origin.storeId} that this cluster is set to start from. ` +
+      `To restore the later store, ${first}${howToRestore(latest, node)}. To start without its data, set KEYHOLD_ABANDON_STORE=${storeId}`,
   };
 }
 
@@ -183,19 +182,4 @@ function howToRestore({ listing: { node, url } }: Sighting, founder: string): st
 
 export function pathOf({ listing, backup }: Sighting): string {
   return `${listing.url}/${backup.name}`;
-}
-
-function backupsOf({ listing, backup }: Sighting): string {
-  return `${listing.url} holds backups of store ${backup.storeId}, up to revision ${backup.revision}`;
-}
-
-function choiceIn({ listing: { catalog, url } }: Sighting): string {
-  const stores = describeChoice(ownershipOf(catalog), url);
-  return stores === undefined ? "" : `. ${stores}`;
-}
-
-/** A script may copy the id from a message, so it has one only if there is no choice. */
-export function takeOverSetting({ candidates, owner }: Ownership): string {
-  const isSettled = candidates.every(({ role }) => role === "owner");
-  return `KEYHOLD_TAKE_OVER_FROM=${isSettled ? owner : "ID"}`;
 }

@@ -29,12 +29,14 @@ import {
   whyUnusable,
 } from "./earlier-backups.ts";
 import { firstRevision } from "./first-revision.ts";
-import { takeOverIfAsked } from "./founder-takeover.ts";
 import { loadSnapshot } from "./load-snapshot.ts";
 import { whenAvailable } from "./location.ts";
 import { NewState } from "./new-state.ts";
+import { admitOfflineStore, awaitOwnership, isFounder } from "./new-store.ts";
+import { ownershipOf, takeOverCommand } from "./ownership.ts";
 import { loadSurvivor } from "./recover-cluster.ts";
-import { laterBackup, type Origin, pathOf } from "./restore-check.ts";
+import { checkProtections } from "./required-protections.ts";
+import { highestRevision, laterBackup, type Origin, pathOf } from "./restore-check.ts";
 import { checkSnapshot } from "./snapshot-reader.ts";
 import { withOwnedNode } from "./stopped-node.ts";
 
@@ -68,20 +70,31 @@ const pollMs = 200;
 const waitingLogMs = 5_000;
 
 /**
- * Builds the first state if this node is the founder that must do so and has no state yet. It waits
- * while a backup location is unavailable. After another failure it unlocks the data directory and
- * rejects, and the next start tries again: the cluster never starts empty instead.
+ * Completes the founding of a store, and does nothing for a node that restarts or joins. The founder
+ * that must build the first state does so. It waits while a backup location is unavailable, or
+ * belongs to another store. After another failure it unlocks the data directory and rejects, and
+ * the next start tries again: the cluster never starts empty instead.
  */
 export async function restoreIfFounder(
   settings: NodeSettings,
   established: Bootstrapped,
   host: Host,
 ): Promise<Bootstrapped> {
-  if (
-    restoringFounder(established.first) !== established.nodeId ||
-    currentState(settings.dataDir) !== undefined
-  )
+  const restoring = restoringFounder(established.first);
+  if (restoring !== established.nodeId || currentState(settings.dataDir) !== undefined) {
+    const storeId = storeIdOf(established.clusterId);
+    const founder = { ...host, location: host.earlier.location };
+    const admitting =
+      isFounder(settings.dataDir) && restoring === undefined
+        ? awaitOwnership({ storeId, takeOverFrom: "" }, founder)
+        : admitOfflineStore(storeId, settings, founder);
+    await admitting.catch(async (error: unknown) => {
+      await established.ownership.release();
+      host.signal.throwIfAborted();
+      throw error;
+    });
     return established;
+  }
   try {
     await whenAvailable(() => restore(settings, established, host), {
       signal: host.signal,
@@ -162,8 +175,10 @@ async function restore(
 
     const location = snapshot?.location ?? earlier.location;
     const wallTimeMs = Date.now();
-    const seen = listings.map(({ catalog }) => catalog.backups[0]?.revision ?? 0);
-    const floors = { known: Math.max(origin?.revision ?? 0, ...seen), wallTimeMs };
+    const floors = {
+      known: Math.max(origin?.revision ?? 0, highestRevision(listings)),
+      wallTimeMs,
+    };
     const revision =
       location === undefined
         ? firstRevision(floors)
@@ -178,10 +193,20 @@ async function restore(
       delaysLocks: true,
     });
     // After loading, so that an invalid backup stops no cluster, and before the store can serve.
-    await takeOverIfAsked(
-      { storeId, from: origin?.storeId ?? settings.abandonStore, revision },
-      { ...host, settings, location: earlier.location, listings, source: snapshot?.location },
+    const { takeOverFrom, abandonStore } = settings;
+    await awaitOwnership(
+      { storeId, from: { storeId: origin?.storeId ?? abandonStore, revision }, takeOverFrom },
+      { ...host, location: earlier.location },
     );
+    const target = listings.find(
+      ({ node, url }) => node === nodeId && url === earlier.location?.url,
+    );
+    if (takeOverFrom !== "" && !(target && ownershipOf(target.catalog).users.has(takeOverFrom)))
+      logger.warn(
+        { from: takeOverFrom },
+        "the nodes of the old store do not use this KEYHOLD_BACKUP_TO, so the takeover cannot stop them. " +
+          `If they may still run, stop them with: ${takeOverCommand("OLD_LOCATION", storeId, takeOverFrom)}`,
+      );
     await loaded.finish();
     if (origin === undefined)
       logger.warn(
@@ -230,14 +255,14 @@ async function configuredSource(builder: Builder): Promise<Source> {
   if (settings.restoreFrom === "" && settings.abandonStore === "")
     throw new Error("it is no longer set, although the cluster was founded with it");
   const first = await awaitFirstState(builder);
-  const { snapshot, choice } = first;
+  const { snapshot, warning } = first;
   if (snapshot !== undefined) {
     if (settings.abandonStore !== "")
       logger.warn(
         {},
         "KEYHOLD_RESTORE_FROM is set, so KEYHOLD_ABANDON_STORE does not start an empty store: a backup is restored",
       );
-    if (choice !== undefined) logger.warn({ chosen: snapshot.name }, choice);
+    if (warning !== undefined) logger.warn({ chosen: snapshot.name }, warning);
     onWaiting({ reason: "restoring", detail: "restoring a backup from KEYHOLD_RESTORE_FROM" });
     return { ...first, ...(await snapshotSource(snapshot, builder)) };
   }
@@ -264,16 +289,18 @@ async function survivorSource(storeId: string, builder: Builder): Promise<Source
   recovering();
   logger.info({ from }, "recovering from this node's log");
   const state = await begin();
-  const revision = await withOwnedNode(from, masterKeys.current(), (node) =>
-    loadSurvivor(state, node),
-  );
+  const log = await withOwnedNode(from, masterKeys.current(), async (node) => ({
+    storeId,
+    revision: await loadSurvivor(state, node),
+    logIndex: node.log.lastIndex,
+  }));
 
-  const first = await awaitFirstState(builder, { storeId, revision });
+  const first = await awaitFirstState(builder, log);
   recovering();
   if (first.snapshot === undefined)
     return { ...first, from, load: (store) => state.convertTo(store).then(() => state) };
   logger.warn(
-    { backup: first.snapshot.name, revision },
+    { backup: first.snapshot.name, revision: log.revision },
     "a backup is ahead of the best surviving log, and is used instead",
   );
   return { ...first, ...(await snapshotSource(first.snapshot, builder)) };
@@ -281,7 +308,7 @@ async function survivorSource(storeId: string, builder: Builder): Promise<Source
 
 async function snapshotSource(
   { location, name }: Required<SnapshotSource>,
-  { masterKeys, logger, signal, begin }: Builder,
+  { settings, masterKeys, logger, signal, begin }: Builder,
 ): Promise<Pick<Source, "from" | "origin" | "load">> {
   const from = `${location.url}/${name}`;
   logger.info({ from }, "restoring a backup");
@@ -295,6 +322,7 @@ async function snapshotSource(
     },
   };
   const { head, isEncrypted } = await checkSnapshot(file);
+  await checkProtections(file, settings);
   if (file.masterKeys !== undefined && !isEncrypted)
     logger.warn(
       { from },

@@ -14,6 +14,7 @@ import { ensureDirectory } from "../storage/directory.ts";
 import { syncParent } from "../storage/durable-writes.ts";
 import { type IdentityRecord, writeIdentity } from "../storage/identity-file.ts";
 import { emptyHistory } from "../storage/incarnation-history.ts";
+import { noLineage, type OfflineFounding, writeLineage } from "./lineage-file.ts";
 import { type CheckedSnapshot, loadSnapshot } from "./load-snapshot.ts";
 import { NewState } from "./new-state.ts";
 
@@ -26,6 +27,11 @@ export type RestorePlan = Pick<NewStore, "revision" | "wallTimeMs" | "delaysLock
   readonly directory: string;
   readonly clusterName: string;
   readonly members: readonly Member[];
+  /**
+   * Each node repeats this check at its first start, and waits until the store owns its location.
+   * A trial restore, which no node starts, has none.
+   */
+  readonly founding?: OfflineFounding;
 };
 
 /** One of the data directories already exists. Nothing was written. */
@@ -126,8 +132,11 @@ export async function restoreCluster(
     }
     await loadSnapshot(state, snapshot, { ...plan, ...cluster });
     await state.finish();
-    for (const [i, directory] of directories.entries())
+    const founding = plan.founding && { ...plan.founding, revision: plan.revision };
+    for (const [i, directory] of directories.entries()) {
+      if (founding) await writeLineage(directory, cluster.storeId, { ...noLineage, founding });
       writeMemberIdentity(directory, at(membership.voters, i), cluster);
+    }
     return { storeId: cluster.storeId, directories };
   } catch (error) {
     await state.close();

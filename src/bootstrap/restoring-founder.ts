@@ -98,6 +98,6 @@ export function warnOfIgnoredRestore(
     {},
     `${setting} is ignored, because this node joins the existing cluster of its peers, and will serve that cluster's data. ` +
       "If it was meant to be a clone, stop it, remove it from that cluster with keyhold member remove, and start it with an empty " +
-      "data directory and peers of its own. Otherwise remove the setting",
+      "data directory and peers of its own",
   );
 }

@@ -3,10 +3,13 @@ import type { MetricSource } from "../../api/metrics/registry.ts";
 import type { BackupPort } from "../../api/ports.ts";
 import { backupKeys, isKeyAgreed } from "../backup/backup-keys.ts";
 import { openLocation } from "../backup/catalog.ts";
-import { createReplacementCheck } from "../backup/replaced-store.ts";
+import { type Lineage, readLineage, writeLineage } from "../backup/lineage-file.ts";
+import { LocationCheck } from "../backup/location-check.ts";
+import { takeOverCommand } from "../backup/ownership.ts";
 import type { S3Settings } from "../backup/s3-location.ts";
 import { type OpenSnapshot, ScheduledBackups } from "../backup/scheduled-backups.ts";
 import { writeSnapshot } from "../backup/snapshot-writer.ts";
+import { messageOf } from "../base/assert.ts";
 import type { Logger } from "../base/logger.ts";
 import { ringOf } from "../machine/audit.ts";
 import { auditRange, parseAuditKey } from "../machine/state/keys.ts";
@@ -24,6 +27,8 @@ type Node = {
   readonly storage: LmdbStorage;
   readonly masterKeys: MasterKeys;
   readonly logger: Logger;
+  /** Whether this is the first start of one of the cluster's founders. */
+  readonly isFounding: boolean;
 };
 
 export type NodeBackups = {
@@ -47,6 +52,7 @@ const timeoutMs = 30_000;
  * system.
  */
 const stopMs = 2_000;
+const checkIntervalMs = 10_000;
 /** How long a silent location delays a start. */
 const firstCheckMsMax = 5_000;
 /** How long a node's first backup waits for the voters of a new cluster to publish their keys. */
@@ -75,8 +81,10 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
     settings.backupTo === ""
       ? undefined
       : openLocation(settings.backupTo, s3SettingsOf(settings, signal));
-  const replacement = createReplacementCheck(settings, { service, location, logger, signal });
-  if (location === undefined || replacement === undefined) {
+  const { storeId } = service.position();
+  const lineage = readLineage(settings.dataDir, storeId);
+  applyLineage(lineage, settings, node);
+  if (location === undefined) {
     return {
       port: { openSnapshot, status: async () => undefined },
       metrics: [],
@@ -86,6 +94,28 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
     };
   }
 
+  let writing = Promise.resolve();
+  const ownership = new LocationCheck({
+    location,
+    storeId,
+    hasState: () => service.position().appliedIndex > 0,
+    takeOverFrom: node.isFounding ? settings.takeOverFrom : "",
+    lineage,
+    onLineage(next) {
+      applyLineage(next, settings, node);
+      writing = writing
+        .then(() => writeLineage(settings.dataDir, storeId, next))
+        .catch((error: unknown) =>
+          logger.error(
+            { why: messageOf(error) },
+            "failed to store whether this node's store was replaced",
+          ),
+        );
+      return writing;
+    },
+    logger,
+    signal,
+  });
   const self = () => ({
     id: service.position().nodeId,
     keys: masterKeys.current(),
@@ -101,7 +131,7 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
     location,
     intervalMs: settings.backupIntervalMs,
     keep: settings.backupKeep,
-    storeId: service.position().storeId,
+    storeId,
     isLeader() {
       const { role, diverged, replacedBy } = service.status();
       // A replaced store no longer changes, and new backups would only displace its earlier ones.
@@ -110,6 +140,7 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
     async openSnapshot() {
       publication ??= awaitPublication();
       await publication;
+      await ownership.permitBackup();
       const confirmed = await service.read(
         { kind: "leaseList", after: null, limit: 1 },
         { caller: thisNode, consistency: "linearizable", minRevision: null, timeoutMs },
@@ -132,7 +163,7 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
   return {
     port: {
       openSnapshot,
-      status: async () => ({ ...(await schedule.status()), ...replacement.status }),
+      status: async () => ({ ...(await schedule.status()), ...ownership.status }),
     },
     metrics: [
       {
@@ -144,21 +175,39 @@ export function createBackups(settings: NodeSettings, node: Node): NodeBackups {
       { name: "keyhold_backups_unconfirmed", value: () => schedule.unconfirmed },
       {
         name: "keyhold_backup_rival_stores",
-        value: () => replacement.status.rivalStores?.length ?? 0,
+        value: () => ownership.status.rivalStores?.length ?? 0,
       },
     ],
     checkStore(aborted) {
-      firstCheck = replacement.check();
+      firstCheck = ownership.check();
       return waitAtMost(firstCheck, firstCheckMsMax, aborted);
     },
     start() {
-      running = Promise.all([replacement.run(firstCheck), schedule.run()]);
+      const intervalMs = Math.min(settings.backupIntervalMs, checkIntervalMs);
+      running = Promise.all([ownership.run(firstCheck, intervalMs), schedule.run()]);
     },
     stop() {
       stopping.abort();
       return waitAtMost(running ?? firstCheck, stopMs);
     },
   };
+}
+
+function applyLineage(
+  { replacedBy }: Lineage,
+  { backupTo }: NodeSettings,
+  { service, logger }: Node,
+): void {
+  const { storeId, replacedBy: before } = service.status();
+  service.setReplacedBy(replacedBy);
+  if (replacedBy === before) return;
+  if (replacedBy === null) logger.info({}, "this store is not replaced, and serves again");
+  else
+    logger.error(
+      { replacedBy },
+      `store ${replacedBy} has replaced this node's store, so the node grants no lock and accepts no write. ` +
+        `Stop it, and use that store. If no client has used that store, run: ${takeOverCommand(backupTo || "LOCATION", storeId, replacedBy)}`,
+    );
 }
 
 async function waitAtMost(

@@ -4,10 +4,6 @@ import type { NodeSettings } from "./settings.ts";
 
 const names = ["restoreFrom", "recoverStore", "abandonStore", "takeOverFrom"] as const;
 
-export const removalAdvice =
-  "these recovery settings have no further effect on a running cluster. Remove them: they would act again if the data directories " +
-  "looked empty, as after a failed mount";
-
 /** The variables of those that are set. */
 export function recoverySettingsOf(settings: NodeSettings): readonly string[] {
   return names.filter((name) => settings[name] !== "").map((name) => options[name].env);

@@ -49,6 +49,7 @@ async function recover(directory: string, flags: Flags, isNameGiven: boolean): P
   const keys = masterKeysOf(flags);
   if (!keys.ok) return fail("usage", keys.error);
   const { recoverCluster } = await import("../../backup/recover-cluster.ts");
+  const { checkFounding } = await import("../snapshot/founding-check.ts");
   let named = (message: string): string => message;
   try {
     const owned = becomeOwner([directory]);
@@ -59,6 +60,8 @@ async function recover(directory: string, flags: Flags, isNameGiven: boolean): P
       masterKeys: keys.value,
       revisionAbove: flags.revisionAbove,
       delaysLocks: flags.freeLocks !== true,
+      // A survivor stands for the newest data, as a location does.
+      check: (origin) => checkFounding(origin, { chosenBy: "location", s3: s3SettingsFrom(flags) }),
       isDryRun: flags.dryRun === true,
     });
     writeLines([`${nodeId}: the log ends at term ${term}, index ${index}`]);
@@ -68,9 +71,6 @@ async function recover(directory: string, flags: Flags, isNameGiven: boolean): P
         `${nodeId} is now the only member. Start it without KEYHOLD_INITIAL_CLUSTER, then let the other nodes join with empty data directories. ` +
         `Keep their old ones until you have verified the data.`,
     );
-    const { warnOfLaterBackups } = await import("../snapshot/later-backups.ts");
-    const origin = { storeId: recovered.lostStoreId, revision: recovered.lastRevision };
-    await warnOfLaterBackups(origin, [], s3SettingsFrom(flags));
     say(takeOverAdvice(recovered.storeId, recovered.lostStoreId));
     return "ok";
   } catch (error) {

@@ -99,7 +99,7 @@ export function defineSnapshot(command: Command): void {
     )
     .option(
       "--replaces <id>",
-      "id of the old store; needed if the new one makes its backups elsewhere",
+      "id of the store to stop (default: the owner); needed if the new one has no file in the location",
     )
     .option("-y, --yes", "do not ask for confirmation on a terminal")
     .addHelpText(

@@ -1,10 +1,5 @@
 /** Puts a situation and its procedure into words and commands. */
-import {
-  type ListedBackup,
-  ownershipOf,
-  roleTexts,
-  takeOverCommand,
-} from "../../backup/ownership.ts";
+import { type ListedBackup, ownershipOf, takeOverCommand } from "../../backup/ownership.ts";
 import { unreachable } from "../../base/assert.ts";
 import { isSilent, type Procedure, type Situation } from "../../isomorphic/doctor/procedure.ts";
 import type { Store } from "../../isomorphic/doctor/survey.ts";
@@ -30,9 +25,6 @@ const listAll = {
   text: "If the cluster has a node that is not listed above, add it to --endpoints and run this command again instead.",
 };
 const stopAll = { text: "Stop all nodes, also those that do not respond from here." };
-const removeSettings = {
-  text: "When all nodes are ready, remove the settings that you added, and restart one node at a time.",
-};
 const moveFences = {
   text: `If applications fence writes to PostgreSQL (keyhold_fences) or Redis, those fail with store_changed until you move the fences to the new store: ${entryPage}#move-the-fences`,
 };
@@ -94,7 +86,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
           },
           { text: "Stop the nodes of every other store, and keep their data directories." },
           {
-            text: "If the stores share a backup location, make the chosen one its owner. Put its id in place of ID:",
+            text: "If the stores share a backup location, make the chosen one its owner. Put its id in place of ID. If the other may still run and must stop, add --replaces with its id:",
             command: takeOverCommand(procedure.location ?? "LOCATION", "ID"),
           },
           { text: "Start the nodes of the chosen store that still have their data." },
@@ -229,7 +221,6 @@ export function instructionsOf(procedure: Procedure): Instructions {
             text: `Check your data before you delete the survivors' subdirectory store-${storeId}.`,
           },
           moveFences,
-          removeSettings,
         ],
         notes: [ttlNote, locationNote, byHand("recover-from-quorum-loss")],
         page: `${entryPage}#recover-from-quorum-loss`,
@@ -275,10 +266,9 @@ export function instructionsOf(procedure: Procedure): Instructions {
             }),
           },
           {
-            text: "Values that were purged after the backup return, and so do revoked tokens. Purge and revoke them again.",
+            text: "A purge or a revocation causes a backup. Repeat any that this backup lacks.",
           },
           moveFences,
-          removeSettings,
         ],
         notes: [
           ttlNote,
@@ -307,7 +297,6 @@ export function instructionsOf(procedure: Procedure): Instructions {
             }),
           },
           moveFences,
-          removeSettings,
         ],
         notes: [ttlNote, locationNote],
         page: `${entryPage}#start-empty`,
@@ -361,10 +350,10 @@ function describeBackups({ listing, reported }: Situation): readonly string[] {
   const newest = verified.filter(
     (backup) => verified.find(({ storeId }) => storeId === backup.storeId) === backup,
   );
-  const stores = listing?.ok && newest.length > 1 ? ownershipOf(listing.value).stores : undefined;
+  const ownership = listing?.ok && newest.length > 1 ? ownershipOf(listing.value) : undefined;
   const roleOf = (storeId: string) => {
-    const role = stores?.get(storeId)?.role;
-    return role === undefined ? "" : ` (${roleTexts[role]})`;
+    if (ownership?.owner === storeId) return " (the owner)";
+    return ownership?.replaced.includes(storeId) ? " (replaced)" : "";
   };
   return [
     `${plural(verified.length, "verified backup")} in ${where}`,

@@ -1,4 +1,3 @@
-import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { openLocation, readCatalog } from "../../backup/catalog.ts";
 import { messageOf } from "../../base/assert.ts";
@@ -22,8 +21,6 @@ export async function listLocation(
     const url = isS3 ? given : resolve(given);
     const location = openLocation(url, { ...s3SettingsFrom(flags), signal });
     const { backups, names } = await readCatalog(location);
-    // A missing directory lists as empty. Here it is a typing error, or another machine's path.
-    if (!isS3 && backups.length === 0) await stat(url);
     return { location: location.url, backups, names };
   };
   return Promise.race([list(), timeout]).then(ok, (error: unknown) =>

@@ -76,7 +76,10 @@ export function withNewClusterFlags(command: Command): Command {
 
 /** For a store that was created offline, where its backup location is unknown. */
 export function takeOverAdvice(storeId: string, replaced: string): string {
-  return `If this store replaces store ${replaced}, and that made backups, stop its nodes with: ${takeOverCommand("LOCATION", storeId, replaced)}`;
+  return (
+    "The nodes wait while another store owns their KEYHOLD_BACKUP_TO. " +
+    `To replace store ${replaced}, start them with KEYHOLD_TAKE_OVER_FROM=${replaced}, or run: ${takeOverCommand("LOCATION", storeId, replaced)}`
+  );
 }
 
 function revision(text: string): number {

@@ -21,7 +21,7 @@ import {
   s3SettingsFrom,
   takeOverAdvice,
 } from "./flags.ts";
-import { warnOfLaterBackups } from "./later-backups.ts";
+import { checkFounding, FoundingRejected } from "./founding-check.ts";
 import { removeOnSignal } from "./remove-on-signal.ts";
 
 export type RestoreFlags = SourceFlags &
@@ -95,8 +95,14 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
   const { head, keys, leasedKeys } = snapshot;
   const delaysLocks = flags.freeLocks !== true;
   try {
+    const isFile = snapshot.url === file;
+    const { founding, known } = await checkFounding(head, {
+      chosenBy: isFile ? "file" : "location",
+      source: isFile ? undefined : snapshot.location,
+      s3: s3SettingsFrom(flags),
+    });
     const wallTimeMs = Date.now();
-    const floors = { known: head.revision, above: flags.revisionAbove, wallTimeMs };
+    const floors = { known, above: flags.revisionAbove, wallTimeMs };
     const revision = await reserveFirstRevision(snapshot.location, floors, (message) =>
       say(`Warning: ${message}.`),
     );
@@ -107,6 +113,7 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
       revision,
       wallTimeMs,
       delaysLocks,
+      founding,
     };
     const { storeId, directories } = await restoreCluster(snapshot, plan);
     writeLines(directories);
@@ -116,7 +123,6 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
       `Restored ${plural(keys - leasedKeys, "key")} as store ${storeId}, revision ${revision}${skipped}. Move each data directory to its node's machine, ` +
         "then start all nodes. Never start two copies of one directory.",
     );
-    await warnOfLaterBackups(head, [snapshot.location], s3SettingsFrom(flags));
     say(takeOverAdvice(storeId, head.storeId));
     if (head.rowFormat === undefined) say(`The snapshot has ${keysOnly}.`);
     return "ok";
@@ -128,9 +134,10 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
       );
     if (error instanceof InvalidSnapshot)
       return fail("usage", `nothing was restored: ${snapshot.url} ${error.message}`);
-    if (isOutage(error)) return fail("unavailable", `nothing was restored: ${messageOf(error)}`);
+    if (isOutage(error instanceof FoundingRejected ? error.cause : error))
+      return fail("unavailable", `nothing was restored: ${messageOf(error)}`);
     return fail(
-      error instanceof RangeError ? "usage" : "cannotWrite",
+      error instanceof RangeError || error instanceof FoundingRejected ? "usage" : "cannotWrite",
       `nothing was restored: ${messageOf(error)}`,
     );
   }
@@ -161,8 +168,9 @@ async function open(
   if (!keys.ok) return fail("usage", keys.error);
   let url = file;
   try {
-    const { location, name, choice, rivals } = await find(file, s3SettingsFrom(flags));
-    if (choice !== undefined) say(`Warning: reading ${name}. ${choice}`);
+    const { location, name, choice, rivals, warning } = await find(file, s3SettingsFrom(flags));
+    if (choice !== undefined) say(`Reading ${name}. ${choice}.`);
+    if (warning !== undefined) say(`Warning: reading ${name}. ${warning}.`);
     if (!file.endsWith(name)) url = `${location.url}/${name}`;
     const source = { read: () => location.read(name), masterKeys: keys.value };
     const contents = await checkSnapshot(source, { isCopy });

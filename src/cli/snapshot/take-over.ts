@@ -1,15 +1,9 @@
 import { isOutage, openLocation } from "../../backup/catalog.ts";
-import { roleTexts } from "../../backup/ownership.ts";
-import {
-  describeStore,
-  type TakeoverPlan,
-  TakeoverRejected,
-  takeOver,
-} from "../../backup/takeover.ts";
+import { describeStore, mayWrite, type Ownership } from "../../backup/ownership.ts";
+import { readOwnership, recordTakeover, storesStoppedBy } from "../../backup/takeover.ts";
 import { messageOf } from "../../base/assert.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { confirm, fail, say } from "../terminal/messages.ts";
-import { writeLines } from "../terminal/output.ts";
 import { type S3Flags, s3SettingsFrom } from "./flags.ts";
 
 export type TakeOverFlags = S3Flags & {
@@ -18,40 +12,53 @@ export type TakeOverFlags = S3Flags & {
   readonly yes?: true;
 };
 
-class Declined extends Error {}
-
 export async function takeOverLocation(url: string, flags: TakeOverFlags): Promise<Exit> {
-  const { store, replaces } = flags;
-  if (replaces !== undefined && (store === replaces || !/^[0-9a-f]{16}$/.test(store)))
+  const { store: storeId } = flags;
+  if (storeId === flags.replaces || !/^[0-9a-f]{16}$/.test(storeId))
     return fail(
       "usage",
       "--store must be the id of the new store, and --replaces that of the old one. An id has 16 hexadecimal digits",
     );
-  // A script has no terminal, and is never asked.
-  const asks = flags.yes !== true && process.stdin.isTTY && process.stderr.isTTY;
-  const announce = async (plan: TakeoverPlan) => {
-    const { stores } = plan.before;
-    if (replaces !== undefined && !stores.has(replaces))
-      throw new TakeoverRejected(
-        `${url} has no file of store ${replaces}, so its nodes would not be stopped. Name their backup location`,
-      );
-    say(...describePlan(plan));
-    const isRisky = plan.stops.length > 0 || stores.get(store)?.role === "replaced";
-    if (asks && isRisky && !(await confirm("Take over?"))) throw new Declined();
-  };
-
   try {
     const location = openLocation(url, s3SettingsFrom(flags));
-    const options = { wallTimeMs: Date.now(), from: replaces, announce };
-    const { stores } = await takeOver(location, store, options);
-    writeLines([...stores.values()].map(({ storeId, role }) => `${storeId}: ${roleTexts[role]}`));
+    const before = await readOwnership(location);
+    const known = new Set([...before.candidates, ...before.users.keys(), ...before.replaced]);
+    const named = flags.replaces ?? storeId;
+    if (!known.has(named))
+      return fail(
+        "usage",
+        `${url} has no file of store ${named} (its stores: ${[...known].join(", ") || "none"}). ` +
+          "Name the location of the old nodes, the new store in --store, and the old one in --replaces",
+      );
+    const replaces = flags.replaces ?? (before.owner === storeId ? undefined : before.owner);
+    const stops = storesStoppedBy(before, { storeId, replaces });
+    // An id without a file may be mistyped. The real new store must not be stopped for it.
+    const unnamed = known.has(storeId) ? undefined : stops.find((id) => id !== replaces);
+    if (unnamed !== undefined)
+      return fail(
+        "usage",
+        `${url} has no file of store ${storeId}, and belongs to store ${unnamed}. To stop that store, name it in --replaces`,
+      );
+
+    say(...describePlan(before, storeId, stops));
+    // A script has no terminal, and is never asked.
+    const asks = flags.yes !== true && process.stdin.isTTY && process.stderr.isTTY;
+    if (asks && before.owner !== storeId && !(await confirm("Take over?")))
+      return fail("failed", "nothing was changed");
+    if ((await readOwnership(location)).takeover !== before.takeover)
+      return fail("usage", `nothing was changed, because another store has just taken ${url} over`);
+
+    await recordTakeover(location, before, { storeId, replaces, wallTimeMs: Date.now() });
+    const { owner } = await readOwnership(location);
+    if (owner !== storeId)
+      return fail("usage", `store ${owner} has taken ${url} over at the same time`);
     say(
-      `Store ${store} owns ${location.url}. The nodes of a replaced store stop granting locks when they next list it.`,
+      `Store ${storeId} owns ${location.url}. The nodes of a replaced store stop granting locks when they next list it.`,
     );
+    if (before.replaced.includes(storeId))
+      say(`Remove KEYHOLD_TAKE_OVER_FROM=${storeId} wherever it is set: it names the owner again.`);
     return "ok";
   } catch (error) {
-    if (error instanceof Declined) return fail("failed", "nothing was changed");
-    if (error instanceof TakeoverRejected) return fail("usage", error.message);
     return fail(
       isOutage(error) ? "unavailable" : "cannotWrite",
       `the takeover of ${url} is not complete: ${messageOf(error)}. Correct that, and run this command again`,
@@ -59,33 +66,21 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
   }
 }
 
-function describePlan({
-  storeId,
-  before: { stores, lineage },
-  stops,
-  spares,
-}: TakeoverPlan): string[] {
-  const nowMs = Date.now();
-  const own = stores.get(storeId);
-  // The files do not show the revisions of a store that makes its backups elsewhere.
-  const isElsewhere = own === undefined || (own.role === "owner" && own.backups.length === 0);
-  const ahead = isElsewhere
-    ? undefined
-    : [...stores.values()].findLast(({ firstRevision }) => firstRevision > own.firstRevision);
-  // A store that only a takeover names has its own location, and does not list this one.
-  const stopping = stops.filter(
-    (one) => one.backups.length > 0 || lineage.origins.some((each) => each.storeId === one.storeId),
+function describePlan(before: Ownership, storeId: string, stops: readonly string[]): string[] {
+  const describe = (id: string) => describeStore(before, id);
+  const spared = [...before.users.keys()].filter(
+    (id) => id !== storeId && !stops.includes(id) && mayWrite(before, id),
   );
-  const serving = [...stops.filter((one) => !stopping.includes(one)), ...spares];
+  const own = before.backups.find((backup) => backup.storeId === storeId);
+  const ahead = own && before.backups.find(({ revision }) => revision > own.revision);
   return [
-    `New owner:    ${own ? describeStore(own, nowMs) : `${storeId} (no file in this location)`}`,
-    ...stopping.map((one) => `Will stop:    ${describeStore(one, nowMs)}`),
-    ...(stopping.length === 0 ? ["Will stop:    no store"] : []),
-    ...serving.map((one) => `Not stopped:  ${describeStore(one, nowMs)}`),
+    `New owner:    ${describe(storeId)}`,
+    `Will stop:    ${stops.map(describe).join(", ") || "no store"}`,
+    ...spared.map((id) => `Not stopped:  ${describe(id)}, but it loses its backups`),
     ...(ahead === undefined
       ? []
       : [
-          `Warning: store ${ahead.storeId} has higher fencing tokens. If clients have used it, their tokens will fall. After a restore, --store takes the id of the new store.`,
+          `Store ${ahead.storeId} has higher fencing tokens. If clients have used it, theirs will fall.`,
         ]),
   ];
 }

@@ -1,4 +1,4 @@
-/** The findings about backups, their location, and what a recovery has left behind. */
+/** The findings about backups and their location. */
 import type { BackupStatus } from "../../../openapi/client/index.ts";
 import { takeOverCommand } from "../../backup/ownership.ts";
 import { formatAge } from "../../base/age.ts";
@@ -43,14 +43,14 @@ export function backupFindings(
 export function lineageFindings(view: ClusterView): readonly Finding[] {
   const { reported, members, backups } = view;
   const statuses = [reported, ...members.map(({ own }) => own)];
-  const owner = backups?.owner ?? reported.storeId;
-  const notOwner: Finding = {
+  const hasChoice =
+    backups?.owner === undefined &&
+    new Set(backups?.backups.map(({ storeId }) => storeId)).size > 1;
+  const noOwner: Finding = {
     level: "ok",
     isNote: true,
-    what: `this store shares its backup location with store ${owner} and has not taken it over, which is deprecated`,
-    help:
-      `if it replaces that store, run: ${takeOverCommand(backups?.destination ?? "LOCATION", reported.storeId)}. ` +
-      "If it is a clone, give it a location of its own",
+    what: "the backup location has several stores and no takeover, so a restore must name one",
+    help: `to make this store the owner, run: ${takeOverCommand(backups?.destination ?? "LOCATION", reported.storeId)}`,
   };
   const later = new Set(statuses.flatMap((status) => status?.replacedBy ?? []));
   return [
@@ -59,7 +59,7 @@ export function lineageFindings(view: ClusterView): readonly Finding[] {
       what: `store ${storeId} has replaced this store, ${reported.storeId}`,
       help: "stop these nodes, keep their data directories, and use the later store",
     })),
-    ...(later.size === 0 && owner !== reported.storeId ? [notOwner] : []),
+    ...(later.size === 0 && hasChoice ? [noOwner] : []),
     ...rivalFindings(view),
   ];
 }
@@ -67,23 +67,7 @@ export function lineageFindings(view: ClusterView): readonly Finding[] {
 export function rivalFindings({ backups }: ClusterView): readonly Finding[] {
   return (backups?.rivalStores ?? []).map((storeId) => ({
     level: "warning",
-    what: `store ${storeId} has run beside this one, and both may grant the same lock`,
-    help: "stop the store that clients must not use; see docs/operations/troubleshooting.md#two-stores-are-live",
+    what: `store ${storeId} ${backups?.owner === storeId ? "owns" : "also uses"} the backup location, and both stores may grant the same lock`,
+    help: "stop the store that clients must not use, or give each its own location; see docs/operations/troubleshooting.md#two-stores-are-live",
   }));
-}
-
-export function leftoverFindings({ members }: ClusterView): readonly Finding[] {
-  const holders = members.filter(({ own }) => (own?.recoverySettings?.length ?? 0) > 0);
-  const settings = [...new Set(holders.flatMap(({ own }) => own?.recoverySettings ?? []))];
-  if (settings.length === 0) return [];
-  const [verb, them] = settings.length === 1 ? ["is", "it"] : ["are", "them"];
-  const ids = holders.map(({ id }) => id).sort();
-  return [
-    {
-      level: "ok",
-      isNote: true,
-      what: `${settings.join(" and ")} ${verb} still set on ${ids.join(", ")}`,
-      help: `remove ${them}, and restart one node at a time. Otherwise data directories that only look empty, as after a failed mount, can start another recovery`,
-    },
-  ];
 }

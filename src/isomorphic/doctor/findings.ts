@@ -2,7 +2,7 @@ import { isNearlyFull } from "../../base/disk-space.ts";
 import { memberName } from "../../base/member-name.ts";
 import { limitText } from "../../base/reached-limit.ts";
 import { memberIdsMax, membersMax } from "../../raft/limits.ts";
-import { backupFindings, leftoverFindings, lineageFindings } from "./backup-findings.ts";
+import { backupFindings, lineageFindings } from "./backup-findings.ts";
 import type { Finding } from "./finding.ts";
 import { fullMax, nearLimitFindings } from "./limits.ts";
 import { isBehind, notReadyAmong, notReadyText } from "./readiness.ts";
@@ -142,7 +142,6 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       help: "replace the certificate files; no restart is needed",
     })),
     ...durabilityFindings(view),
-    ...leftoverFindings(view),
     ...warnIf(
       learners.length > 0,
       `learners that do not vote yet: ${names(learners)}`,

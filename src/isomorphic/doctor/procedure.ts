@@ -9,8 +9,8 @@ import {
   backupFor,
   backupsLeftOut,
   type Catalog,
-  canBeTakenOver,
   type ListedBackup,
+  mayWrite,
   type Ownership,
   ownershipOf,
 } from "../../backup/ownership.ts";
@@ -245,21 +245,19 @@ function contendersInLocation(
   revision: number,
   situation: Situation,
 ): readonly string[] {
-  const { listing, reported } = situation;
-  // A node that reports an owner has checked the records, which are not among its backups.
-  if (listing?.ok !== true && reported?.owner !== undefined) return [];
-  const ownership = ownershipOf({
-    backups: knownBackups(situation),
-    names: listing?.ok === true ? listing.value.names : [],
-  });
-  if (ownership.stores.get(store.id)?.role === "replaced")
-    return ownership.candidates.map(({ storeId }) => storeId);
+  const { listing } = situation;
+  const names = listing?.ok === true ? listing.value.names : [];
+  const ownership = ownershipOf({ backups: knownBackups(situation), names });
+  if (ownership.replaced.includes(store.id)) return ownership.candidates;
+  // The nodes of a store that serves report its rivals themselves.
+  if (store.hasLeader && (listing?.ok !== true || mayWrite(ownership, store.id))) return [];
+  // Only a listing shows a takeover, and a node that reports an owner has made one.
+  if (listing?.ok !== true && situation.reported?.owner === store.id) return [];
 
-  // The findings warn about a rival of a store that serves.
-  const rivals = store.hasLeader ? (reported?.rivalStores ?? []) : [];
-  return backupsLeftOut(ownership, { storeId: store.id, revision: revision + successorGapMin })
-    .map(({ storeId }) => storeId)
-    .filter((storeId) => !rivals.includes(storeId));
+  const others = { ...ownership, candidates: ownership.candidates.filter((id) => id !== store.id) };
+  return backupsLeftOut(others, { storeId: store.id, revision: revision + successorGapMin }).map(
+    ({ storeId }) => storeId,
+  );
 }
 
 function withoutLeader(store: Store, situation: Situation): Procedure {
@@ -344,10 +342,11 @@ function fromBackups(situation: Situation, unusable: Nodes): Procedure {
   const search = findBackups(situation, { needsVerified: true });
   if (search !== undefined) return search;
   const ownership = listedOwnership(situation);
-  const current = ownership.owner;
+  const { owner, candidates, users } = ownership;
   const verified = listed(situation).filter(({ isVerified }) => isVerified);
-  if (verified.length === 0 || current === undefined || listing?.ok !== true) {
-    const storeId = (seenByNodes(situation) ?? listed(situation)[0])?.storeId ?? stores[0]?.id;
+  if (verified.length === 0 || listing?.ok !== true) {
+    const storeId =
+      owner ?? (seenByNodes(situation) ?? listed(situation)[0])?.storeId ?? stores[0]?.id;
     return {
       kind: "start-empty",
       storeId,
@@ -357,31 +356,24 @@ function fromBackups(situation: Situation, unusable: Nodes): Procedure {
   }
 
   const { location } = listing.value;
-  const backup = backupFor(ownership, current);
-  // The command takes over, which cannot rest on the evidence of addresses and times alone.
-  const open = [...ownership.stores.values()]
-    .filter(
-      ({ role, backups }) =>
-        role === "owner" || (backups.length > 0 && (role === "undecided" || backup === undefined)),
-    )
-    .map(({ storeId }) => storeId);
-  // The lost nodes of a copy must not come back as the owner's replacement.
-  const copies = stores.filter(({ id }) => ownership.stores.get(id)?.role === "copy");
-  const storeIds = [...new Set([...open.reverse(), ...copies.map(({ id }) => id)])];
-  if (backup === undefined || storeIds.length > 1)
+  const backup = owner === undefined ? undefined : backupFor(ownership, owner);
+  // The lost nodes of a store that has lost its backups must not come back as the owner's successor.
+  const others = stores.filter(({ id }) => !ownership.replaced.includes(id)).map(({ id }) => id);
+  const storeIds = [...new Set([...candidates, ...(backup ? others : users.keys())])];
+  if (owner === undefined || backup === undefined || storeIds.length > 1)
     return { kind: "choose-a-store", storeIds, location };
-  return { kind: "restore", location, backup, takeOverFrom: current, unusable };
+  return { kind: "restore", location, backup, takeOverFrom: owner, unusable };
 }
 
 function listedOwnership({ listing }: Situation): Ownership {
   return ownershipOf(listing?.ok === true ? listing.value : { backups: [], names: [] });
 }
 
-/** The successor of a copy must not take the location from its owner. */
+/** Only the successor of a location's current store may take it over. */
 function takeOverFrom(storeId: string | undefined, situation: Situation): string | undefined {
-  const { owner, stores } = listedOwnership(situation);
+  const { candidates } = listedOwnership(situation);
   if (situation.reported?.enabled === false) return undefined;
-  return owner === undefined || canBeTakenOver(stores.get(storeId ?? "")) ? storeId : undefined;
+  return candidates.length === 0 || candidates.includes(storeId ?? "") ? storeId : undefined;
 }
 
 function locationOf({ listing, reported }: Situation): string | undefined {

@@ -1,13 +1,12 @@
 /**
- * Runs the replacement check on an old cluster and its successor, which share a backup location.
- * In a drill, the old nodes keep running while the successor appears, and must keep serving until a
- * takeover. Otherwise they start checking anew, as after a restart, and must grant no lock. A
- * successor with a location of its own stops them only with a takeover of theirs.
+ * Runs the check of the backup location on an old cluster and its successor. The successor may not
+ * use the old cluster's location without a takeover. The old nodes must serve until they see one,
+ * also after a restart or an outage of the location, and must then grant no lock.
  */
+import { noLineage } from "../../../src/backup/lineage-file.ts";
 import { type Location, LocationUnavailable } from "../../../src/backup/location.ts";
-import { checkedStore } from "../../../src/backup/replaced-store.ts";
-import { noVerdict, ReplacementCheck } from "../../../src/backup/replacement-check.ts";
-import { type TakeoverPlan, takeOver } from "../../../src/backup/takeover.ts";
+import { LocationCheck } from "../../../src/backup/location-check.ts";
+import { claim } from "../../../src/backup/takeover.ts";
 import { anyone } from "../../../src/machine/caller.ts";
 import type { KeyholdNode } from "../../../src/service/node.ts";
 import type { Report } from "../checks/finding.ts";
@@ -24,8 +23,8 @@ export class ReplacedStore {
   readonly #report: Report;
   readonly #counts: Counts;
   readonly #files = new Set<string>();
-  #outage: "unreachable" | "silent" | "readOnly" | null = null;
-  #running: readonly ReplacementCheck[] = [];
+  #outage: "unreachable" | "silent" | null = null;
+  #oldId: string | undefined;
 
   constructor(old: Cluster, { report, counts }: { report: Report; counts: Counts }) {
     this.#old = old;
@@ -35,79 +34,49 @@ export class ReplacedStore {
 
   /** Call it before the successor is founded. */
   async begin(): Promise<void> {
-    this.#running = this.#newChecks(this.#old, { knowsLocation: false });
-    await this.#check(this.#old, this.#running);
+    this.#oldId = membersOf(this.#old)[0]?.service.position().storeId;
+    await this.#check(this.#old);
   }
 
   async end(successor: Cluster): Promise<void> {
-    const old = this.#old;
-    const laterId = membersOf(successor)[0]?.service.position().storeId;
-    if (laterId === undefined || this.#running.length === 0) return;
+    const [old, oldId] = [this.#old, this.#oldId];
+    const storeId = membersOf(successor)[0]?.service.position().storeId;
+    if (storeId === undefined || oldId === undefined) return;
     const random = old.streams.workload;
     const isRehearsal = random.chance(0.5);
-    if (isRehearsal && random.chance(0.3)) return this.#endElsewhere(laterId);
-    const later = this.#newChecks(successor, { knowsLocation: false });
-    await this.#check(successor, later);
-    if (isRehearsal) {
-      this.#outage = "unreachable";
-      await this.#check(old, this.#running);
-      this.#outage = "readOnly";
-      await this.#check(old, this.#running);
-      if (!this.#running.every(({ status }) => status.rivalStores?.includes(laterId)))
-        this.#report("recovery", "an old node does not report the store beside its own");
-      this.#outage = null;
-      await this.#check(old, this.#running);
-    }
+    const claimWith = (takeOverFrom: string) =>
+      this.#settled(old, claim(this.#location(), { storeId }, { takeOverFrom, wallTimeMs: 0 }));
+    if ((await claimWith("")) === undefined)
+      this.#report("recovery", "a new store gets the location without a takeover");
 
     this.#outage = random.pick(["unreachable", "silent"] as const);
-    for (const check of this.#newChecks(old, { knowsLocation: true })) void check.check();
+    for (const check of this.#newChecks(old)) void check.check();
     await this.#expect(old, null, `while the location is ${this.#outage}`);
     this.#outage = null;
+    await this.#check(old);
+    await this.#expect(old, null, "after a rehearsal");
+    if (isRehearsal) return void this.#counts.rehearsalsOutlived++;
 
-    await this.#check(old, this.#newChecks(old, { knowsLocation: true }));
-    if (isRehearsal) await this.#expect(old, null, "after a rehearsal");
-    else await this.#expect(old, laterId, "after a restore");
-    if (isRehearsal) await this.#takeOver(laterId);
-    await this.#check(successor, later);
+    const blocker = await claimWith(oldId);
+    if (blocker !== undefined) this.#report("recovery", `a takeover fails: ${blocker}`);
+    await this.#check(old);
+    await this.#expect(old, storeId, "after a takeover");
+    await this.#check(successor);
     await this.#expect(successor, null, "in the later store");
-    this.#counts[isRehearsal ? "rehearsalsOutlived" : "oldNodesReplaced"]++;
+    this.#counts.oldNodesReplaced++;
   }
 
-  async #endElsewhere(laterId: string): Promise<void> {
-    const old = this.#old;
-    await this.#check(old, this.#running);
-    await this.#expect(old, null, "beside a store with another location");
-    await this.#takeOver(laterId, membersOf(old)[0]?.service.position().storeId);
-  }
-
-  /** The old store must stop, and the takeover must say so first. */
-  async #takeOver(laterId: string, from?: string): Promise<void> {
-    const old = this.#old;
-    const oldId = membersOf(old)[0]?.service.position().storeId;
-    const announce = ({ stops }: TakeoverPlan) => {
-      if (stops.map(({ storeId }) => storeId).join() !== oldId)
-        this.#report("recovery", `a takeover announces that it stops ${JSON.stringify(stops)}`);
-    };
-    await this.#settled(
-      old,
-      takeOver(this.#location(), laterId, { wallTimeMs: 0, from, announce }),
-    );
-    await this.#check(old, this.#running);
-    await this.#expect(old, laterId, "after a takeover");
-  }
-
-  #newChecks(cluster: Cluster, { knowsLocation }: { knowsLocation: boolean }): ReplacementCheck[] {
+  #newChecks(cluster: Cluster): LocationCheck[] {
     const ignore = (): void => undefined;
     return membersOf(cluster).map(
       ({ service }) =>
-        new ReplacementCheck({
-          ...checkedStore(service, 10_000),
+        new LocationCheck({
           location: this.#location(),
-          intervalMs: 0,
-          // The checks do not repeat here, so the time between two of them is no pause.
-          clocksMs: () => [],
-          verdict: { ...noVerdict, url: knowsLocation ? "simulated" : "" },
-          onVerdict: async ({ replacedBy }) => service.setReplacedBy(replacedBy),
+          storeId: service.position().storeId,
+          hasState: () => true,
+          takeOverFrom: "",
+          lineage: noLineage,
+          onLineage: async ({ replacedBy }) => service.setReplacedBy(replacedBy),
           logger: { info: ignore, warn: ignore, error: ignore },
           signal: new AbortController().signal,
         }),
@@ -128,7 +97,6 @@ export class ReplacedStore {
         );
       },
       write: async (name) => {
-        if (this.#outage === "readOnly") throw new LocationUnavailable("access denied");
         this.#files.add(name);
       },
       read: unused,
@@ -136,8 +104,11 @@ export class ReplacedStore {
     };
   }
 
-  async #check(cluster: Cluster, checks: readonly ReplacementCheck[]): Promise<void> {
-    await this.#settled(cluster, Promise.all(checks.map((check) => check.check())));
+  async #check(cluster: Cluster): Promise<void> {
+    await this.#settled(
+      cluster,
+      Promise.all(this.#newChecks(cluster).map((check) => check.check())),
+    );
   }
 
   /** A store that is full, or a node between two leaders, may reject for another reason. */
@@ -165,7 +136,8 @@ export class ReplacedStore {
     const untilMs = scheduler.nowMs + settledWithinMs;
     do await scheduler.settled();
     while (ended === undefined && scheduler.next(untilMs));
-    if (ended === undefined) this.#report("recovery", "a replacement check or an acquire hangs");
+    if (ended === undefined)
+      this.#report("recovery", "a check of the location or an acquire hangs");
     return ended?.value;
   }
 }

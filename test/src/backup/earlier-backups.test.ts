@@ -12,9 +12,18 @@ const verified = (storeId, revision) => [
   nameOf(storeId, revision),
   `${nameOf(storeId, revision)}.verified`,
 ];
-const twoStores = [...verified(first, 70), ...verified(second, 5_000)];
-const outlived = `keyhold-store-${first}-outlives-${second}`;
-const none = { restoreFrom: "", recoverStore: "", abandonStore: "", takeOverFrom: "" };
+/** As 1.3.0 could leave it. */
+const shared = [...verified(first, 70), ...verified(second, 5_000)];
+const twoStores = [...shared, `keyhold-store-${second}-owns-1-not-${first}`];
+const none = {
+  auth: "off",
+  encryptionKeyFile: "",
+  turnOff: "",
+  restoreFrom: "",
+  recoverStore: "",
+  abandonStore: "",
+  takeOverFrom: "",
+};
 const hangs = () => new Promise(() => {});
 const denied = () => Promise.reject(new LocationUnavailable("access denied"));
 
@@ -158,13 +167,16 @@ test.each([
   ["a file's name", { file: nameOf(first, 70) }],
   ["KEYHOLD_ABANDON_STORE", { from: verified(first, 70), abandonStore: first }],
 ])("%s tells the nodes to leave out a later backup of the same store", async (_, founder) => {
-  const nodes = await started(founder, { to: verified(first, 80) });
+  const nodes = await started({ ...founder, takeOverFrom: first }, { to: verified(first, 80) });
   expect(nodes.firstState().value.origin).toMatchObject({ storeId: first, revision: 70 });
   expect(nodes.agree(1).ok).toBe(true);
 });
 
 test("a later file that was never verified does not hold a restore up", async () => {
-  const nodes = await started({ from: verified(first, 70) }, { to: [nameOf(first, 80)] });
+  const nodes = await started(
+    { from: verified(first, 70), takeOverFrom: first },
+    { to: [nameOf(first, 80)] },
+  );
   expect(nodes.wait()).toBeUndefined();
 });
 
@@ -179,9 +191,9 @@ test.each([
       ? undefined
       : expect.stringContaining(`KEYHOLD_ABANDON_STORE=${second}`);
     for (const source of [{}, { file: nameOf(first, 70) }]) {
-      const own = { ...source, abandonStore };
+      const own = { ...source, abandonStore, takeOverFrom: second };
       expect((await started({ ...own, to: twoStores })).wait()?.detail).toEqual(expected);
-      const apart = await started({ ...own, to: verified(first, 70) }, { to: twoStores });
+      const apart = await started({ ...own, to: [] }, { to: twoStores });
       expect(apart.wait()?.detail).toEqual(expected);
     }
   },
@@ -189,17 +201,18 @@ test.each([
 
 test("any snapshot of the latest store may be restored, and one that is later than all backups", async () => {
   for (const file of [nameOf(second, 4_000), nameOf(third, 9_000)])
-    expect((await started({ file, to: twoStores })).wait()).toBeUndefined();
+    expect((await started({ file, to: twoStores, takeOverFrom: second })).wait()).toBeUndefined();
 });
 
-test("the nodes wait for a choice if the files about the stores are missing, whatever store is named", async () => {
-  for (const takeOverFrom of ["", first])
-    expect((await started({ from: twoStores, takeOverFrom })).wait()).toMatchObject({
+test("a restore from several stores without a takeover waits until it names one", async () => {
+  for (const takeOverFrom of ["", third])
+    expect((await started({ from: shared, takeOverFrom })).wait()).toMatchObject({
       reason: "other_store",
-      detail: expect.stringMatching(`several stores: ${first} .*${second} `),
+      detail: expect.stringMatching(`several stores.*: ${second} .*${first} `),
     });
-  const named = await started({ from: twoStores, takeOverFrom: second });
-  expect(named.firstState().value.snapshot.name).toBe(nameOf(second, 5_000));
+  const named = await started({ from: shared, to: shared, takeOverFrom: first });
+  expect(named.firstState().value.snapshot.name).toBe(nameOf(first, 70));
+  expect((await started({ file: nameOf(first, 70) })).wait()).toBeUndefined();
 });
 
 test.each([
@@ -214,7 +227,7 @@ test.each([
 
 test("a survivor uses a later backup of its own, and waits for one that only a peer has", async () => {
   const to = [...verified(first, 65), ...verified(first, 70)];
-  const survivor = { log: first, recoverStore: first, to };
+  const survivor = { log: first, recoverStore: first, takeOverFrom: first, to };
   // A clock that is ahead does not make a backup the latest.
   const misdated = backupName({ storeId: first, revision: 75, createdAtMs: 90 });
   const nodes = await started(
@@ -246,16 +259,43 @@ test("nodes that are set to recover a store never start empty, and name the stor
 });
 
 test.each([
-  [third, `has no file of store ${third}`],
-  [second, "which is a copy"],
-])("a takeover from store %s waits, and says why: %s", async (takeOverFrom, why) => {
-  const founder = { file: nameOf(first, 70), to: [...twoStores, outlived], takeOverFrom };
-  expect((await started(founder)).wait().detail).toContain(why);
+  ["", "To stop that store"],
+  [first, "which is already replaced"],
+  [third, "which is not current there"],
+])(
+  "no store is founded beside the owner of any node's location, with a takeover from %j",
+  async (takeOverFrom, why) => {
+    const founders = [
+      { from: twoStores },
+      { abandonStore: second },
+      { log: second, recoverStore: second },
+    ];
+    for (const founder of founders)
+      for (const [own, peer] of [
+        [twoStores, undefined],
+        [undefined, twoStores],
+      ]) {
+        const nodes = await started({ ...founder, takeOverFrom, to: own }, { to: peer });
+        expect(nodes.wait()).toMatchObject({
+          reason: "other_store",
+          detail: expect.stringMatching(`${why}.*KEYHOLD_TAKE_OVER_FROM=${second}`),
+        });
+      }
+  },
+);
+
+test("a store whose fencing tokens start at 1 replaces no owner, even one without a backup", async () => {
+  const own = { to: [`keyhold-store-${first}`], takeOverFrom: first };
+  expect((await started(own)).wait().detail).toContain(`KEYHOLD_ABANDON_STORE=${first}`);
+  expect((await started({ ...own, abandonStore: first })).wait()).toBeUndefined();
 });
 
-test("nodes that wait because of a copy's backups also name the owner", async () => {
-  const nodes = await started({ to: [...twoStores, outlived], abandonStore: third });
-  expect(nodes.wait().detail).toMatch(RegExp(`is a copy.*${first}`));
+test("a survivor that lacks only a revocation gives way to the backup that has it", async () => {
+  const to = [...verified(first, 70), `${nameOf(first, 70)}.index-12`];
+  const nodes = await started({ log: first, recoverStore: first, takeOverFrom: first, to });
+  const from = (logIndex) =>
+    nodes.firstState({ storeId: first, revision: 70, logIndex }).value.snapshot?.name;
+  expect([from(11), from(12)]).toEqual([nameOf(first, 70), undefined]);
 });
 
 test("an invalid file to restore is an error, even if a peer has a backup", async () => {

@@ -136,7 +136,7 @@ async function situationOf(
 const lost = urls;
 const backups = [oldBackup];
 const takenOver = ["keyhold-store-new-owns-1-not-old"];
-const drilled = { backups: [newBackup, oldBackup], names: ["keyhold-store-old-outlives-new"] };
+const drilled = { backups: [newBackup, oldBackup], names: ["keyhold-store-old-owns-1"] };
 const kind = (name, fields = {}) => ({ kind: name, ...fields });
 const serving = (node) => [node(leads), node(follows), node(follows)];
 const withMembers = (change) => ({ members: members.map((one) => ({ ...one, ...change(one) })) });
@@ -206,7 +206,8 @@ const cases = [
   ["the old node knows that it is replaced", [down, down, old(replaced)], { lost, backups }, kind("stop-replaced-store", { laterId: "new" })],
   ["old nodes with a leader know that they are replaced", [old({ ...leads, ...replaced }), old(follows), old(follows)], {}, kind("stop-replaced-store")],
   ["old nodes have a leader, and the new store has none", [old(leads), old(follows), next()], {}, kind("choose-a-store")],
-  ["old nodes have a leader, and list backups of the new store", serving(old), { seen: [newBackup] }, kind("choose-a-store")],
+  ["old nodes have a leader, and have not seen the takeover", serving(old), { backups, names: takenOver }, kind("choose-a-store")],
+  ["a store was founded while the location of another was not mounted", serving(old), { backups: [newBackup] }, kind("choose-a-store")],
   ["two stores have a leader", [old(leads), old(follows), next({ role: "leader", leaderId: "n3" })], {}, kind("choose-a-store", { storeIds: ["new", "old"] })],
   ["neither store has a leader", [down, next(), old()], { lost, backups }, kind("choose-a-store")],
   ["a known rehearsal shares the location", serving(old), { seen: [newBackup], rivals: ["new"] }, undefined],
@@ -281,11 +282,11 @@ test("declaring a node lost has no effect if it responds, or if its name is unkn
   expect(notLost(await situationOf([down, down, old()], { lost }))).toEqual(["n3", "n9"]);
 });
 
-test("a store that has not taken over is told how to, and still passes doctor", async () => {
+test("a store in a location without an owner is told how to take over, and passes doctor", async () => {
   const view = await viewOf(clientOf(serving(next), urls));
-  const backups = { enabled: false, backups: [], destination: "/b c", owner: "old" };
+  const backups = { enabled: false, backups: [newBackup, oldBackup], destination: "/b c" };
   expect(findingsOf({ ...view.value, backups }, urls).slice(1)).toMatchObject([
-    { level: "ok", isNote: true, help: expect.stringContaining("take-over '/b c' --store new.") },
+    { level: "ok", isNote: true, help: expect.stringContaining("take-over '/b c' --store new") },
   ]);
 });
 
@@ -296,7 +297,7 @@ test("the findings name a store that has replaced this one, and one that has run
   const backups = { enabled: false, backups: [], rivalStores: ["rehearsal"] };
   expect(findingsOf({ ...view.value, backups }, urls).slice(1)).toMatchObject([
     { level: "wrong", what: "store new has replaced this store, old" },
-    { level: "warning", what: expect.stringContaining("store rehearsal has run beside") },
+    { level: "warning", what: expect.stringContaining("store rehearsal also uses") },
   ]);
 });
 
@@ -435,13 +436,15 @@ test("the findings describe the store that is served, although an old node respo
 
 test("what is left lists each store, the other nodes and the newest backups", async () => {
   const backups = [newBackup, oldBackup, backup("old", 30)];
-  expect(inventoryOf(await situationOf([next(), down, old(replaced)], { backups }))).toEqual([
+  expect(
+    inventoryOf(await situationOf([next(), down, old(replaced)], { backups, names: takenOver })),
+  ).toEqual([
     "store new on n1: 3 voters configured, revision 1800000000000000 applied, has no leader",
     "store old on n3: 3 voters configured, revision 50 applied, replaced by store new",
     "no response: http://n2",
     "3 verified backups in /b",
-    "newest backup of store new (has not taken over): revision 1800000000000000, 1970-01-01T00:00:02Z",
-    "newest backup of store old (the owner): revision 40, 1970-01-01T00:00:01Z",
+    "newest backup of store new (the owner): revision 1800000000000000, 1970-01-01T00:00:02Z",
+    "newest backup of store old (replaced): revision 40, 1970-01-01T00:00:01Z",
   ]);
 });
 
@@ -478,7 +481,7 @@ describe("the backup location", () => {
 
   test("counts as empty only if it exists", async () => {
     const location = join(temporaryDirectory(), "backups");
-    expect((await listLocation(location, flags)).error).toContain("no such file or directory");
+    expect((await listLocation(location, flags)).error).toContain("does not exist");
     mkdirSync(location);
     expect((await listLocation(location, flags)).value.backups).toEqual([]);
   });
