@@ -1,6 +1,7 @@
 import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { mkdirSync } from "node:fs";
 import { link, mkdir, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -34,6 +35,7 @@ export class Backups {
   constructor(directory: string, recorder: Recorder, intervalMs: number) {
     this.#directory = directory;
     this.#recorder = recorder;
+    mkdirSync(join(directory, "backups"), { recursive: true });
     this.settings = {
       KEYHOLD_BACKUP_TO: join(directory, "backups"),
       KEYHOLD_BACKUP_INTERVAL_MS: String(intervalMs),
