@@ -337,7 +337,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The nodes of cluster {{ $labels.cluster_id }} have different master keys, so one key may not open all backups.'
+          summary: 'The nodes of cluster {{ $labels.cluster_id }} have different master keys, so some cannot write backups.'
           runbook: docs/operations/encryption.md#members-have-different-keys
 
       - alert: KeyholdJobUnhealthy
