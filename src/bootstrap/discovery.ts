@@ -338,7 +338,7 @@ async function register(
     const advice =
       running.length > 0
         ? "If a majority of the voters has lost its data, recover from quorum loss"
-        : "No member responds. If the cluster is permanently lost, empty this node's data directory so that it can found another";
+        : "No member responds. Check that KEYHOLD_PEERS leads to one. If the cluster is permanently lost, empty this node's data directory so that it can found another";
     await options.wait(
       blocker === undefined
         ? {
@@ -484,13 +484,11 @@ function offeredStore(response: ClusterInfo): string | undefined {
 }
 
 /** Returns a function that pauses between two rounds, and reports the cause from time to time. */
-function waiter({
-  log,
-  onWaiting,
-  signal,
-  ports,
-}: BootstrapOptions): (cause: Wait) => Promise<void> {
-  let reportAtMs = ports.monotonicMs() + firstLogMs;
+export function waiter(
+  { log, onWaiting, signal, ports }: BootstrapOptions,
+  quietMs = firstLogMs,
+): (cause: Wait) => Promise<void> {
+  let reportAtMs = ports.monotonicMs() + quietMs;
   return async (cause) => {
     if (ports.monotonicMs() >= reportAtMs) {
       reportAtMs = ports.monotonicMs() + waitingLogMs;

@@ -17,6 +17,7 @@ import { NotAdmitted, SettingContradicted } from "./errors.ts";
 import { formCluster } from "./form-cluster.ts";
 import { admissionError, clusterIdOf } from "./formation.ts";
 import { findCluster } from "./join.ts";
+import { checkLoneFounder } from "./lone-founder.ts";
 import type { BootstrapOptions, BootstrapSettings } from "./ports.ts";
 import { checkingProtections, checkRestart } from "./protections.ts";
 import {
@@ -204,20 +205,24 @@ async function clusterOf(
   },
   options: BootstrapOptions & { readonly write: (change: Partial<IdentityRecord>) => void },
 ): Promise<Cluster> {
-  const { standing, nodeId, instanceId } = identity;
-  if (standing.kind === "established") {
-    const { clusterId, genesis, first } = standing;
+  const { standing: found, nodeId, instanceId } = identity;
+  if (found.kind === "established") {
+    const { clusterId, genesis, first } = found;
     return { clusterId, genesis, first };
   }
+  const standing =
+    found.kind === "new"
+      ? await checkLoneFounder(settings, { standing: found, instanceId }, options)
+      : found;
   const { discovery } = settings;
   if (discovery !== undefined)
     return discoverCluster({ ...settings, discovery }, { standing, instanceId }, options);
   if (settings.joinUrls.length > 0) {
     warnOfIgnoredRestore(settings, options.log);
-    const found = await findCluster(settings, options);
-    const reason = admissionError(found, nodeId, instanceId);
+    const running = await findCluster(settings, options);
+    const reason = admissionError(running, nodeId, instanceId);
     if (reason !== undefined) throw new NotAdmitted(reason);
-    return joinedCluster(found);
+    return joinedCluster(running);
   }
   const first = await formCluster(settings, { standing, instanceId }, options);
   return foundedCluster(settings.clusterName, settings.members, first);

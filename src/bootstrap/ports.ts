@@ -33,6 +33,7 @@ export type BootstrapSettings = Pick<
     )
   | (
       | "insecure"
+      | "peerHost"
       | "peerSecret"
       | "peerCertFile"
       | "readLeases"
@@ -42,7 +43,7 @@ export type BootstrapSettings = Pick<
     )
 > &
   ProtectionSettings &
-  Partial<Pick<NodeSettings, "recoverStore" | "abandonStore">>;
+  Partial<Pick<NodeSettings, "recoverStore" | "abandonStore" | "localSecretFile">>;
 
 export type BootstrapLog = {
   info(fields: object, message: string): void;

@@ -92,6 +92,33 @@ test("an existing data directory needs no initial cluster, rejects a different o
   expect(await without.stop()).toBe(0);
 });
 
+test.each([
+  ["no list", () => "", "no setting names its cluster"],
+  ["a list of only itself", (own: string) => own, "has heard from a member"],
+])(
+  "a member with a lost disk and %s founds no cluster, and rejoins as it is told to",
+  async (_, listOf, says) => {
+    await using cluster = await TestCluster.start();
+    const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];
+    await put(cluster.nodes, "kept");
+    await n1.kill();
+    rmSync(n1.dataDir, { recursive: true });
+
+    const own = `n1=${at(cluster.peerUrls, 0)}|${n1.apiUrl}`;
+    n1.start(undefined, { KEYHOLD_INITIAL_CLUSTER: listOf(own) });
+    const readiness = await until("n1 responds", endMsMax, () => get(`${n1.apiUrl}/readyz`));
+    expect(readiness).toMatchObject({ status: 503, text: expect.stringContaining(says) });
+    await put([n2, n3], "goes-on");
+
+    expect(await n1.stop()).toBe(0);
+    await Promise.all([n2.kill(), n3.kill()]);
+    const peers = { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_PEERS: cluster.peerUrls.join() };
+    for (const node of cluster.nodes) node.start(undefined, peers);
+    await n1.untilReady();
+    expect(await read([n1], "kept")).toBe("kept");
+  },
+);
+
 test("two members with lost disks do not form a new cluster while the third is slow, and it keeps its data", async () => {
   await using cluster = await TestCluster.start();
   const [n1, n2, n3] = [at(cluster.nodes, 0), at(cluster.nodes, 1), at(cluster.nodes, 2)];

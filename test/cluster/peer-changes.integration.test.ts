@@ -104,7 +104,12 @@ test("a cluster moves from a peer secret to one shared host certificate while it
     });
     await writer.progress();
   }
-  await roll(cluster, writer, { ...tls, KEYHOLD_PEER_SECRET: "", KEYHOLD_INITIAL_CLUSTER: "" });
+  const list = cluster.nodes.map(({ id, apiUrl }, i) => `${id}=${at(secureUrls, i)}|${apiUrl}`);
+  await roll(cluster, writer, {
+    ...tls,
+    KEYHOLD_PEER_SECRET: "",
+    KEYHOLD_INITIAL_CLUSTER: list.join(),
+  });
 
   await writer.finish();
   for (const node of cluster.nodes) expect(node.lastOutput).not.toContain("NOT ENCRYPTED");

@@ -85,8 +85,11 @@ test("the API moves to HTTPS, and no write, hold, queue position or live config 
   for (const node of cluster.nodes) {
     const tls = await tlsSettings(join(dirname(node.dataDir), "tls"), node.id);
     await node.stop();
-    node.start(undefined, { ...tls, KEYHOLD_INITIAL_CLUSTER: "" });
     const url = secure(node.apiUrl);
+    const list = cluster.nodes.map(
+      (one, i) => `${one.id}=${cluster.peerUrls[i]}|${one === node ? url : one.apiUrl}`,
+    );
+    node.start(undefined, { ...tls, KEYHOLD_INITIAL_CLUSTER: list.join() });
     await until(`${node.id} is ready`, 60_000, async () =>
       (await get(`${url}/readyz`))?.status === 200 ? true : undefined,
     );

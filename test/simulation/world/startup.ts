@@ -122,6 +122,7 @@ export class Startup {
         ? []
         : joins.filter(({ id }) => id !== this.#self).map(({ peerUrl }) => peerUrl),
       insecure: true,
+      peerHost: "::",
       peerSecret: "",
       peerCertFile: "",
       restoreFrom: "",

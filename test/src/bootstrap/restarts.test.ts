@@ -1,6 +1,6 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { err, ok } from "../../../src/base/result.ts";
 import { establish } from "../../../src/bootstrap/establish.ts";
 import { storeIdOf } from "../../../src/bootstrap/formation.ts";
@@ -21,6 +21,8 @@ const member = ok({
   roster: { clusterName: "c", members: [] },
 });
 const waits = "it waits";
+/** A tenth of the election timeout below. Only a node that listens for callers pauses this long. */
+const listenStepMs = 70;
 
 /**
  * Starts a node with the cluster size one, and stops it when it has to wait. Its queries get
@@ -28,7 +30,7 @@ const waits = "it waits";
  */
 function start(
   dataDir,
-  { restoreFrom = "", responses = [], ports = {}, settings = {}, backups } = {},
+  { restoreFrom = "", responses = [], ports = {}, settings = {}, backups, caller, onWaiting } = {},
 ) {
   const config = {
     nodeId: "a",
@@ -40,11 +42,12 @@ function start(
     autopilot: true,
     restoreFrom,
     insecure: true,
+    peerHost: "127.0.0.1",
     peerSecret: "",
     peerCertFile: "",
     readLeases: false,
     tickMs: 50,
-    electionTicks: 10,
+    electionTicks: 14,
     discovery: { peerUrls: [self.peerUrl], self, clusterSize: 1, role: "voter", mayFound: true },
     ...settings,
   };
@@ -53,13 +56,15 @@ function start(
   return establish(config, {
     log,
     backups,
+    onWaiting,
     signal: stopping.signal,
     ports: {
       ...realPorts(config, { clusterSize: () => 1, log }),
       resolve: async (url) => ok([url]),
       discover: async () => responses.shift() ?? ownResponse(),
-      pause: async () => stopping.abort(waits),
-      serveFormation: async (respond) => {
+      pause: async (ms) => ms === listenStepMs || stopping.abort(waits),
+      serveFormation: async (respond, { onCaller }) => {
+        if (caller !== undefined) onCaller(caller);
         ownResponse = () => ok(respond());
         return async () => {
           ownResponse = () => silence;
@@ -172,6 +177,69 @@ test.each([
   ).rejects.toBe(waits);
   expect(readIdentity(directory).standing).toEqual({ kind: "new" });
   expect((await start(directory, { settings })).genesis.voters).toEqual(["a"]);
+});
+
+const bare = { discovery: undefined, members: [self] };
+const listed = { ...bare, initialCluster: "a=http://a:1|http://a:2" };
+/** Unlike the file, they let a member restart without a state. */
+function recordsInMemory() {
+  let identity: unknown;
+  const writeIdentity = (next) => {
+    identity = next;
+  };
+  return { records: { readIdentity: () => identity, writeIdentity } };
+}
+const formerPeer = { id: "b", clusterId: "old", peerUrl: "http://b:1" };
+
+test.each([{ peerHost: "0.0.0.0" }, { peerHost: "10.0.0.1" }, { peerSecret: "configured" }])(
+  "an empty node with %j founds a cluster only from a list, and then restarts without it",
+  async (forPeers) => {
+    const [directory, onWaiting] = [memoryDirectory(), vi.fn()];
+    const [settings, ports] = [{ ...bare, ...forPeers }, recordsInMemory()];
+    await expect(start(directory, { settings, ports, onWaiting })).rejects.toBe(waits);
+    await expect(start(directory, { settings, ports, restoreFrom: "/backups" })).rejects.toBe(
+      waits,
+    );
+    expect(onWaiting.mock.calls).toEqual([
+      [{ reason: "cannot_join", detail: expect.stringContaining("KEYHOLD_CLUSTER_SIZE=1") }],
+    ]);
+
+    const founded = await start(directory, { settings: { ...listed, ...forPeers }, ports });
+    founded.begin();
+    expect((await start(directory, { settings, ports })).clusterId).toBe(founded.clusterId);
+  },
+);
+
+test.each([
+  {},
+  { peerSecret: "generated", localSecretFile: "/home/ann/peer-secret" },
+  { peerCertFile: "node.crt" },
+])("a single node with %j and a peer port on loopback needs no list", async (own) => {
+  const { genesis } = await start(memoryDirectory(), { settings: { ...bare, ...own } });
+  expect(genesis.voters).toEqual(["a"]);
+});
+
+test.each([
+  ["peers", {}],
+  ["a list of itself", listed],
+  ["only a certificate", { ...bare, peerCertFile: "node.crt" }],
+])(
+  "a lone node with %s that a member calls founds nothing, even after a restart",
+  async (_, settings) => {
+    const directory = memoryDirectory();
+    await expect(start(directory, { settings, caller: formerPeer })).rejects.toBe(waits);
+    await expect(start(directory, { settings })).rejects.toBe(waits);
+    expect(readIdentity(directory).standing).toEqual({ kind: "new", hasSeenCluster: true });
+  },
+);
+
+test("a caller stops no node that has a store, and a caller without a cluster stops none", async () => {
+  const [directory, ports] = [memoryDirectory(), recordsInMemory()];
+  const caller = { ...formerPeer, clusterId: "forming" };
+  const founded = await start(directory, { settings: listed, ports, caller });
+  founded.begin();
+  const restarted = await start(directory, { settings: listed, ports, caller: formerPeer });
+  expect(restarted.clusterId).toBe(founded.clusterId);
 });
 
 test("a blocker to founding does not keep a node from joining", async () => {

@@ -30,8 +30,11 @@ export async function startNodes(count: number): Promise<Nodes> {
   const starting = apiPorts.map((apiPort, i) => {
     const flags = {
       ...{ nodeId: `n${i}`, dataDir: join(directory, `n${i}`), apiPort, peerPort: peerPorts[i] },
-      initialCluster: members.join(","),
-      peerSecret: "known-to-all-nodes-of-the-contract-suite",
+      // A lone node with these would first listen for former peers, for its long election timeout.
+      ...(count > 1 && {
+        initialCluster: members.join(","),
+        peerSecret: "known-to-all-nodes-of-the-contract-suite",
+      }),
       auth: "required",
       mapBytesMax: 512 * 1024 * 1024,
       logSegmentBytes: 1024 * 1024,
