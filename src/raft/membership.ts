@@ -13,6 +13,7 @@ import { hasCommittedInTerm } from "./log.ts";
 import { membersOf } from "./members.ts";
 import { isLagging, lagTicksOf } from "./progress.ts";
 import { type LeaderState, membershipOf, type Raft } from "./raft.ts";
+import { operatorMark } from "./registered-ids.ts";
 import type {
   MemberAddress,
   Membership,
@@ -32,13 +33,30 @@ export function membershipAfter(
 ): Result<Membership, MembershipChangeError> {
   if (leader.transferTo !== null) return err({ kind: "leadershipTransfer" });
   if (isChangeInProgress(raft)) return err({ kind: "changeInProgress" });
-  const next = changed(raft, leader, change);
-  if (!next.ok) return next;
-  const why = validateMembership(next.value);
+  const current = membershipOf(raft);
+  const result = isAlready(current, change) ? ok(current) : changed(raft, leader, change);
+  if (!result.ok) return result;
+  const mark = missingMark(current, change);
+  const next =
+    mark === undefined
+      ? result.value
+      : { ...result.value, removed: [...result.value.removed, mark] };
+  const why = validateMembership(next);
   if (why !== null) return err({ kind: "impossible", why });
   const isForced = change.kind !== "addLearner" && change.force === true;
-  const refusal = isForced ? null : quorumLossError(raft, leader, next.value);
-  return refusal === null ? next : err(refusal);
+  const refusal = isForced ? null : quorumLossError(raft, leader, next);
+  return refusal === null ? ok(next) : err(refusal);
+}
+
+/**
+ * The mark that an operator's removal must add, even if the autopilot has removed the member first.
+ * A member can always be removed, so there is none if its ID is taken or would exceed the limit.
+ */
+export function missingMark(current: Membership, change: MembershipChange): NodeId | undefined {
+  if (!("byOperator" in change && change.byOperator)) return undefined;
+  const used = [...membersOf(current), ...current.removed];
+  const mark = operatorMark(change.id);
+  return used.includes(mark) || used.length >= memberIdsMax ? undefined : mark;
 }
 
 /**

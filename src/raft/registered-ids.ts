@@ -23,3 +23,18 @@ export function wantedRole(id: string): WantedRole | undefined {
   if (mark === undefined) return undefined;
   return mark === "i" ? "voter" : "learner";
 }
+
+const markPrefix = "by-operator.";
+
+/**
+ * An ID that a membership lists as removed, beside `id`, if an operator has removed that member.
+ * The mark commits with the removal, and nodes of every release replicate and report it. It keeps
+ * the end of a long ID, because that differs between the instances of a name.
+ */
+export function operatorMark(id: NodeId): NodeId {
+  return toNodeId(markPrefix + id.slice(markPrefix.length - 64));
+}
+
+export function isOperatorMark(id: NodeId): boolean {
+  return id.startsWith(markPrefix);
+}

@@ -18,7 +18,7 @@ import { appendAsLeader } from "./leader.ts";
 import { onPeerStalled } from "./liveness.ts";
 import { compact, entriesBetween, hasCommittedInTerm } from "./log.ts";
 import { isVoter } from "./members.ts";
-import { isAlready, membershipAfter } from "./membership.ts";
+import { isAlready, membershipAfter, missingMark } from "./membership.ts";
 import { onPersisted, persistStep } from "./persistence.ts";
 import { onFlushRequest, onFlushResponse, requestFlush } from "./proposal-flush.ts";
 import { onProposeRequest, propose } from "./proposals.ts";
@@ -353,7 +353,9 @@ function payloadFor(
   leader: LeaderState,
   change: MembershipChange,
 ): Result<Payload, MembershipChangeError> {
-  if (leader.transferTo === null && isAlready(membershipOf(raft), change)) {
+  const current = membershipOf(raft);
+  const isNoOp = isAlready(current, change) && missingMark(current, change) === undefined;
+  if (leader.transferTo === null && isNoOp) {
     if (leader.uncommittedBytes > raft.options.uncommittedBytesMax)
       return err({ kind: "changeInProgress" });
     // Only committing a new entry proves that no other leader has been elected meanwhile.

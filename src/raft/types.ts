@@ -58,7 +58,10 @@ export type Membership = {
   readonly learners: readonly NodeId[];
   readonly learnersNext: readonly NodeId[];
   readonly addresses: Readonly<Record<string, MemberAddress>>;
-  /** Former members. Their IDs are rejected permanently, because a wiped node could vote twice. */
+  /**
+   * Former members. Their IDs are rejected permanently, because a wiped node could vote twice. It
+   * also has an `operatorMark` for each one that an operator removed.
+   */
   readonly removed: readonly NodeId[];
 };
 
@@ -322,13 +325,18 @@ export type Input =
     };
 
 /**
- * A membership change requested by an operator. With `force`, the leader starts it even if it
- * cannot reach a majority of the resulting voters.
+ * A membership change. With `force`, the leader starts it even if it cannot reach a majority of the
+ * resulting voters. With `byOperator`, the node that it removes does not join again by itself.
  */
 export type MembershipChange =
   | { readonly kind: "addLearner"; readonly id: NodeId; readonly address: MemberAddress }
   | { readonly kind: "promote"; readonly id: NodeId; readonly force?: boolean }
-  | { readonly kind: "remove"; readonly id: NodeId; readonly force?: boolean }
+  | {
+      readonly kind: "remove";
+      readonly id: NodeId;
+      readonly force?: boolean;
+      readonly byOperator?: boolean;
+    }
   /**
    * Changes the given URLs of a member. With `force`, the service does not first check that the
    * member responds there.
@@ -345,6 +353,7 @@ export type MembershipChange =
       readonly id: NodeId;
       readonly by: NodeId;
       readonly force?: boolean;
+      readonly byOperator?: boolean;
     };
 
 /** Why a node cannot grant a vote to any candidate at the moment. */

@@ -116,7 +116,10 @@ test.each([
     restart(restarting);
     expect(await acceptsWrite(restarting, third)).toBe(true);
     await pass();
-    expect(third.committedMembership).toMatchObject({ votersOutgoing: [], removed: [leaving.id] });
+    expect(third.committedMembership).toMatchObject({
+      votersOutgoing: [],
+      removed: [`by-operator.${leaving.id}`, leaving.id],
+    });
   },
 );
 

@@ -129,7 +129,10 @@ describe.each(runs)("with $layout and $voters voters", ({ layout, voters }) => {
 
       const { id } = world.node(leader().index === 1 ? 2 : 1);
       await world.change({ kind: "replace", id, by: learner.id });
-      expect(learner.committedMembership).toMatchObject({ learners: [], removed: [id] });
+      expect(learner.committedMembership).toMatchObject({
+        learners: [],
+        removed: [`by-operator.${id}`, id],
+      });
       await writeAndRead(world, programs, -3);
       expect(changes).not.toContain("lost");
     },

@@ -8,6 +8,7 @@ import {
   type RaftStatus,
   type RaftView,
 } from "../../raft/index.ts";
+import { isOperatorMark } from "../../raft/registered-ids.ts";
 import { type Membership, type NodeId, toLogIndex, type VoteWithheld } from "../../raft/types.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { MemberStatus, NodeStatus } from "../types.ts";
@@ -74,7 +75,7 @@ export function statusOf(
       memberStatus(id, { raft, tables, progress: progress.get(id) }),
     ),
     joint: membership.votersOutgoing.length > 0,
-    removed: membership.removed,
+    removed: membership.removed.filter((id) => !isOperatorMark(id)),
   };
 }
 

@@ -88,6 +88,34 @@ describe("a removal", () => {
     expect(Object.keys(after.addresses).join(" ")).toBe(`${voters} ${learners}`);
   });
 
+  test.each<[MembershipChange, string]>([
+    [{ kind: "remove", id: l1 }, "gone l1 by-operator.l1"],
+    [{ kind: "remove", id: n3 }, "gone by-operator.n3 n3"],
+    [{ kind: "replace", id: n3, by: l1 }, "gone by-operator.n3 n3"],
+    [{ kind: "remove", id: gone }, "gone by-operator.gone"],
+  ])("by an operator is marked once: %j", (change, removed) => {
+    const fixture = leader();
+    acknowledge(fixture, l1);
+    for (const _ of ["request", "retry"]) {
+      stepDurably(fixture, wants({ ...change, byOperator: true }));
+      acknowledge(fixture, n2);
+      acknowledge(fixture, n2);
+      expect(membershipOf(fixture.raft).removed.join(" ")).toBe(removed);
+    }
+  });
+
+  test("by an operator is possible with the longest ID, and without room for its mark", () => {
+    const id = toNodeId("x".repeat(64));
+    const removedAfter = (count: number) => {
+      const removed = Array.from({ length: count }, (_, number) => toNodeId(`r${number}`));
+      const fixture = leader({ membership: { learners: [id], removed } });
+      stepDurably(fixture, wants({ kind: "remove", id, byOperator: true }));
+      return membershipOf(fixture.raft).removed.slice(count);
+    };
+    expect(removedAfter(8187)).toEqual([id, `by-operator.${"x".repeat(52)}`]);
+    expect(removedAfter(8188)).toEqual([id]);
+  });
+
   test("ends the heartbeats to the member once it is committed", () => {
     const fixture = leader();
     const receivers = () => stepDurably(fixture, ...ticks(2)).map((line) => line.slice(3, 5));

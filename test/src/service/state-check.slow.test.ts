@@ -225,16 +225,20 @@ describe("a replica that a majority contradicts", () => {
     await test.put("b", "v", test.nodes[2]);
   });
 
-  test("is not left as the last voter by a leader that has restarted", async () => {
-    using test = await diverged();
-    await remove(test, "n2");
-    // The leader must not find the verdict again in its log.
-    for (let i = 0; i < 60; i++) await test.put("b", `${i}`);
-    test.cluster.member(0).restart();
-    await test.runUntil(() => test.cluster.member(0).node.status().role === "leader");
-    await test.cluster.tick(12);
-    expect(await remove(test, "n1")).toEqual(stranding);
-  });
+  // The restart comes at different times between two of the diverged node's periodic checks.
+  test.each([0, 2, 4, 6, 8])(
+    "is not left as the last voter by a leader that has just restarted (%i)",
+    async (ticks) => {
+      using test = await diverged();
+      await remove(test, "n2");
+      // The leader must not find the verdict again in its log.
+      for (let i = 0; i < 60; i++) await test.put("b", `${i}`);
+      await test.cluster.tick(ticks);
+      test.cluster.member(0).restart();
+      await test.runUntil(() => test.cluster.member(0).node.status().role === "leader");
+      expect(await remove(test, "n1")).toEqual(stranding);
+    },
+  );
 
   test.each(["n1", "n3"])(
     "allows the removal of %s, because a healthy voter remains",
