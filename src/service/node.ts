@@ -43,6 +43,7 @@ import {
   requiredProtections,
 } from "./cluster/instances.ts";
 import { ReadProbe } from "./cluster/read-probe.ts";
+import { oldMembersAdvice } from "./cluster/readiness.ts";
 import { SelfPublication } from "./cluster/self-publication.ts";
 import { stalenessMs, statusOf } from "./cluster/status.ts";
 import { contained } from "./contained.ts";
@@ -251,6 +252,7 @@ export class KeyholdNode implements KeyholdService {
       this.#autopilot = new Autopilot(autopilot, driver, {
         monotonicMs: () => this.#nowMs(),
         isStopping: () => this.#isStopping,
+        isUnavailable: () => this.#isUnavailable,
         nextTick: () => this.#nextTick(),
       });
     const version = (options.driver.software ?? softwareVersion).supported;
@@ -529,7 +531,10 @@ export class KeyholdNode implements KeyholdService {
    * to join or to stop, and every node notes a shutdown.
    */
   roster({ join, ...request }: StopRequest & { readonly join?: NamedAddress }): Promise<Roster> {
-    const roster = { members: appliedMembers(this.#driver.tables), isStopping: this.#isStopping };
+    const roster = {
+      members: appliedMembers(this.#driver.tables),
+      isStopping: this.#isUnavailable,
+    };
     const isLeader = this.#driver.raft.status.role === "leader";
     if (this.#autopilot === undefined)
       return Promise.resolve({
@@ -609,6 +614,17 @@ export class KeyholdNode implements KeyholdService {
     "raft" | "tables" | "requestCheckpoint" | "appliedIndex" | "written" | "repairs"
   > {
     return this.#driver;
+  }
+
+  /**
+   * Whether no leader may count on this node when it lets another stop. A voter that waits for
+   * older members serves no write. It says that it is stopping, which their leader understands too.
+   * A learner does not, because it may have to replace one of them.
+   */
+  get #isUnavailable(): boolean {
+    if (this.#isStopping) return true;
+    const { id, membership } = this.#driver.raft.status;
+    return membership.voters.includes(id) && oldMembersAdvice(this.status()) !== undefined;
   }
 
   get #requires(): readonly Protection[] {

@@ -58,6 +58,18 @@ test("nodes that skip 1.3.0 say for whom they wait, and serve the old log once a
   expect(configOf(node(3))).toEqual(configOf(node(0)));
 });
 
+test("a voter that waits for older members tells any leader not to count on it", async () => {
+  const { node, runUntil, pass } = await clusterAtVersion7();
+  const isStopping = async () => (await node(0).process.service.roster({})).isStopping;
+  node(0).upgrade({ version: 15, downMs: 10 });
+  await pass();
+  expect(await isStopping()).toBe(true);
+
+  for (const index of [1, 2]) node(index).upgrade({ version: 15, downMs: 10 });
+  expect(await runUntil(() => statusOf(node(0)).clusterVersion === 15)).toBe(true);
+  expect(await isStopping()).toBe(false);
+});
+
 test("a lost member of an older release stops writes until it is removed", async () => {
   const { node, pass, change, acceptsWrite } = await clusterAtVersion7();
   node(2).crash({ downMs: null });

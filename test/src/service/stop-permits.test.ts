@@ -68,7 +68,8 @@ function leader(
     driver as never,
     {
       monotonicMs: () => nowMs,
-      isStopping: () => states["a"] === "stopping",
+      isStopping: () => false,
+      isUnavailable: () => states["a"] === "stopping",
       nextTick: async () => {},
     },
   );
