@@ -191,7 +191,7 @@ export const metricGroups = {
       "Backups made by this node whose state no majority has confirmed yet; they displace no others",
     ),
     keyhold_backup_rival_stores: gauge(
-      "Stores that have served beside this one with its backup location, and are not replaced",
+      "Other stores that own this one's backup location, or write backups there beside it",
     ),
     keyhold_backup_failures_total: counter("Failed attempts to make, list or delete backups"),
   },

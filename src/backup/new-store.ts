@@ -48,7 +48,12 @@ export async function awaitOwnership(
       }),
     );
     signal.throwIfAborted();
-    if (wait === undefined) return;
+    if (wait === undefined) {
+      const { takeOverFrom: from } = store;
+      if (from !== "")
+        logger.info({ destination: location.url, from }, "took the backup location over");
+      return;
+    }
     if (wait.reason !== last?.reason) logger.warn({}, wait.detail);
     onWaiting(wait);
     last = wait;

@@ -22,11 +22,11 @@ export type WaitReason =
   | "restoring"
   /** A backup location cannot be listed or read. */
   | "backups_unavailable"
-  /** The first state is built, but its takeover cannot be written to the backup location. */
+  /** The new store cannot record itself in the backup location. */
   | "backups_unwritable"
   /** A node sees a later backup than the one that this cluster is to start from. */
   | "later_backup"
-  /** The backup location holds another store than the one that this cluster is to start from. */
+  /** Another store owns the backup location, or is later than the one to start from. */
   | "other_store";
 
 export type Wait = {

@@ -5,7 +5,7 @@
  * - `PEERS`: the last known incarnation of every other node
  * - `KEYS`: the data keys, if the directory is encrypted
  * - `HIGH-WATER`: a lower bound on the end of the log
- * - `LINEAGE`: the backup location that the node has checked, and the store that replaced its own
+ * - `LINEAGE`: the store that has replaced the node's own, or the origin of one that was made offline
  * - `RECOVERY`: a pending request of `keyhold recover`
  * - `TOKEN-RECORDS`: a copy of the audit records that show which administrator tokens were used
  * - `LOCK`: held by the owning process

@@ -497,20 +497,15 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
         await release.follow("restore");
         await release.untilLogged(/keyhold-0 .*took the backup location over/);
         await expectRecovered(release.acknowledged(revision));
-
-        const doctor = () => release.kubelet.exec("keyhold-0", ["keyhold", "doctor"]);
-        const notes = () => cluster.helm(["get", "notes", "keyhold", "--namespace", "keyhold"]);
-        expect(await notes()).toContain("still set: restoreFrom, takeOverFrom.");
-        expect(await doctor()).toContain("KEYHOLD_TAKE_OVER_FROM are still set");
-        await release.follow("remove-values");
-        await release.settled(3);
-        expect((await notes()) + (await doctor())).not.toContain("still set");
       });
 
       step("starts empty beside old backups", async () => {
         await untilBackedUp();
         await crash(pods);
-        await release.untilLogged(/keyhold-0 .*KEYHOLD_ABANDON_STORE/);
+        // The values of the restore are still set.
+        await release.untilLogged(
+          /keyhold-0 .*KEYHOLD_TAKE_OVER_FROM names store .*already replaced/,
+        );
         await release.follow("start-empty");
         expect(await release.stored()).toEqual({});
         release.writes.length = 0;
@@ -525,6 +520,12 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
         await release.rolledOut();
         await release.follow("recover-admin");
         await expectRecovered(survived);
+
+        const notes = () => cluster.helm(["get", "notes", "keyhold", "--namespace", "keyhold"]);
+        expect(await notes()).toContain("adminToken.recover is still set");
+        await release.follow("remove-values");
+        await release.settled(3);
+        expect(await notes()).not.toContain("still set");
       });
     },
   );

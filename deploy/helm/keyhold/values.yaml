@@ -105,7 +105,7 @@ backup:
   intervalMinutes: 60
   keep: 24
 
-# The next four values are for a recovery. Remove them afterwards: they would act again if all volumes looked empty.
+# The next four values are for a recovery. With scheduled backups they act only once, and can stay set.
 # The backup from which a new cluster starts: an s3:// URL, or a path under /backups.
 restoreFrom: ""
 # The id of a store that has lost its quorum. The pods start a new cluster from its most recent surviving log.

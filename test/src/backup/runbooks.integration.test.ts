@@ -1,20 +1,31 @@
 /**
  * Runs each recovery procedure of the manual from its own commands, after `kill -9` of all nodes
- * under a writer and a lock holder. Several disasters hit one cluster in a row. Unless a test
- * removes them, the settings of each recovery stay set, as earlier releases advised.
+ * under a writer and a lock holder. Several disasters hit one cluster in a row, and the settings of
+ * each recovery stay set.
  */
 import { execFile } from "node:child_process";
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { openLocation } from "../../../src/backup/catalog.ts";
 import { call } from "../../cluster/rest.ts";
 import { allPages, runbooksOf } from "../../docs/pages.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
 import { until } from "../../kit/until.ts";
+import { lacks } from "../../programs.ts";
 import { keyhold } from "../cli/command.ts";
+import { startMinio } from "./minio.ts";
 
 // These pages have tests of their own.
 const runbooks = new Map(
@@ -44,11 +55,19 @@ class Site {
   fence = 0;
   #disasters = 0;
 
-  static async start({ size = 3, hasPeers = false, environment = {} } = {}) {
+  static async start({ size = 3, hasPeers = false, environment = {}, isOnS3 = false } = {}) {
     const site = new Site();
+    const minio = isOnS3 ? await startMinio() : undefined;
+    if (minio === undefined) mkdirSync(site.backups);
+    else {
+      onTestFinished(minio.stop);
+      site.backups = "s3://backups/keyhold";
+    }
+    site.credentials = minio?.environment ?? {};
+    site.location = openLocation(site.backups, minio?.settings);
     site.cluster = await TestCluster.start({
       nodes: size,
-      environment: { KEYHOLD_BACKUP_TO: site.backups, ...environment },
+      environment: { KEYHOLD_BACKUP_TO: site.backups, ...site.credentials, ...environment },
     });
     site.nodes = [...site.cluster.nodes];
     site.peerUrls = [...site.cluster.peerUrls];
@@ -113,17 +132,6 @@ class Site {
   async runOnAll(name) {
     await this.killAll();
     for (const node of this.nodes) await this.run(runbooks.get(name), node);
-  }
-
-  /** Takes one node at a time, in a shell that has the settings of the last recovery. */
-  async removeSettings() {
-    for (const node of this.nodes) {
-      const exports = Object.entries(this.settings).map(([name, value]) => `${name}='${value}'`);
-      this.settings = {};
-      await node.stop();
-      await this.run(`export ${exports.join(" ")}\n${runbooks.get("remove-settings")}`, node);
-      await node.untilReady();
-    }
   }
 
   doctor() {
@@ -195,12 +203,16 @@ class Site {
     await until(
       "a backup has the writes",
       msMax,
-      () => this.backedUpRevision() >= revision || undefined,
+      async () => (await this.backedUpRevision()) >= revision || undefined,
     );
   }
 
-  backedUpRevision() {
-    const names = existsSync(this.backups) ? readdirSync(this.backups) : [];
+  async files() {
+    return (await this.location.list("keyhold-")).map(({ name }) => name).sort();
+  }
+
+  async backedUpRevision() {
+    const names = await this.files();
     return Math.max(
       0,
       ...names.map((name) => Number(/-r(\d+)\.snapshot\.verified$/.exec(name)?.[1] ?? 0)),
@@ -329,70 +341,84 @@ test("KEYHOLD_RECOVER_STORE keeps the best surviving log, and can stay set", asy
   expect(existsSync(join(n1.dataDir, `store-${recovered}`))).toBe(true);
 });
 
-test("a backup is used if it is ahead of the survivor, and nodes without data wait for a decision every time", async () => {
-  await using site = await Site.start({
-    hasPeers: true,
-    environment: { KEYHOLD_BACKUP_INTERVAL_MS: "1000" },
-  });
-  const [n1, n2, n3] = site.nodes;
-  await site.powerCut(async () => {
-    await n1.kill();
-    const count = site.written.size;
-    await until(
-      "there are writes without the first node",
-      msMax,
-      () => site.written.size > count + 1 || undefined,
-    );
-    await site.untilBackedUp();
-  });
-  site.lose(n2, n3);
-  let revision = site.backedUpRevision();
-  await site.runOnAll("recover-store");
-  await site.expectRecovered({ revision });
-  delete site.settings.KEYHOLD_RECOVER_STORE;
-
-  await site.powerCut(() => site.untilBackedUp());
-  site.lose(n1, n2, n3);
-  site.start(n1, n2, n3);
-  await site.untilWaiting(
-    n2,
-    new RegExp(`KEYHOLD_RESTORE_FROM=.*KEYHOLD_ABANDON_STORE=${site.storeId}`),
-  );
-  const abandoned = readdirSync(site.backups).findLast(
-    (name) => name.includes(site.storeId) && name.endsWith(".verified"),
-  );
-  await site.runOnAll("start-empty");
-  await site.expectRecovered({ revision: 0 });
-
-  // Neither the setting that started empty nor the name of an old file gives up the next store.
-  await site.powerCut(() => site.untilBackedUp());
-  site.lose(n1, n2, n3);
-  site.start(n1, n2, n3);
-  await site.untilWaiting(n2, `KEYHOLD_ABANDON_STORE=${site.storeId}`);
-  await site.killAll();
-  site.settings.KEYHOLD_RESTORE_FROM = join(site.backups, abandoned.replace(".verified", ""));
-  site.start(n1, n2, n3);
-  await site.untilWaiting(
-    n1,
-    new RegExp(`which is later than .*KEYHOLD_ABANDON_STORE=${site.storeId}`),
-  );
-  revision = site.backedUpRevision();
-  await site.runOnAll("restore");
-  await site.expectRecovered({ revision });
-  expect(await keyhold(["snapshot", "verify", site.backups])).toMatchObject({
-    status: 0,
-    stderr: "",
-  });
-
-  await expect
-    .poll(() => site.doctor(), { timeout: msMax })
-    .toMatchObject({
-      status: 0,
-      stdout: expect.stringMatching(/^note +KEYHOLD_RESTORE_FROM and .* still set on n1, n2, n3/m),
+test.for(["a directory", "S3"])(
+  "with %s, a backup is used if it is ahead of the survivor, and nodes without data wait for a decision every time",
+  async (kind, { skip }) => {
+    skip(kind === "S3" && lacks("minio"));
+    await using site = await Site.start({
+      isOnS3: kind === "S3",
+      hasPeers: true,
+      environment: { KEYHOLD_BACKUP_INTERVAL_MS: "1000" },
     });
-  await site.removeSettings();
-  expect((await site.doctor()).stdout).not.toContain("still set");
-});
+    const [n1, n2, n3] = site.nodes;
+    await site.powerCut(async () => {
+      await n1.kill();
+      const count = site.written.size;
+      await until(
+        "there are writes without the first node",
+        msMax,
+        () => site.written.size > count + 1 || undefined,
+      );
+      await site.untilBackedUp();
+    });
+    site.lose(n2, n3);
+    let revision = await site.backedUpRevision();
+    await site.runOnAll("recover-store");
+    await site.expectRecovered({ revision });
+    delete site.settings.KEYHOLD_RECOVER_STORE;
+
+    await site.powerCut(() => site.untilBackedUp());
+    site.lose(n1, n2, n3);
+    site.start(n1, n2, n3);
+    await site.untilWaiting(
+      n2,
+      new RegExp(`KEYHOLD_RESTORE_FROM=.*KEYHOLD_ABANDON_STORE=${site.storeId}`),
+    );
+    const abandoned = (await site.files()).findLast(
+      (name) => name.includes(site.storeId) && name.endsWith(".verified"),
+    );
+    await site.runOnAll("start-empty");
+    await site.expectRecovered({ revision: 0 });
+
+    // Neither the setting that started empty nor the name of an old file gives up the next store.
+    await site.powerCut(() => site.untilBackedUp());
+    site.lose(n1, n2, n3);
+    site.start(n1, n2, n3);
+    await site.untilWaiting(n2, `KEYHOLD_ABANDON_STORE=${site.storeId}`);
+    await site.killAll();
+    site.settings.KEYHOLD_RESTORE_FROM = `${site.backups}/${abandoned.replace(".verified", "")}`;
+    site.start(n1, n2, n3);
+    await site.untilWaiting(
+      n1,
+      new RegExp(`which is later than .*KEYHOLD_ABANDON_STORE=${site.storeId}`),
+    );
+    revision = await site.backedUpRevision();
+    await site.runOnAll("restore");
+    await site.expectRecovered({ revision });
+    expect(
+      await keyhold(["snapshot", "verify", site.backups], { env: site.credentials }),
+    ).toMatchObject({
+      status: 0,
+      stderr: "",
+    });
+
+    await expect.poll(() => site.doctor(), { timeout: msMax }).toMatchObject({ status: 0 });
+
+    // The mounts fail, and come back. The settings of the restore are still there.
+    await site.powerCut();
+    const takeovers = async () => (await site.files()).filter((name) => name.includes("-owns-"));
+    const before = await takeovers();
+    for (const { dataDir } of site.nodes) renameSync(dataDir, `${dataDir}.unmounted`);
+    site.start(n1, n2, n3);
+    await site.untilWaiting(n2, `belongs to store ${site.storeId} .*already replaced`);
+    await site.killAll();
+    expect(await takeovers()).toEqual(before);
+    site.lose(n1, n2, n3);
+    for (const { dataDir } of site.nodes) renameSync(`${dataDir}.unmounted`, dataDir);
+    site.start(n1, n2, n3);
+    await site.expectRecovered();
+  },
+);
 
 test("old nodes that return after a restore grant no lock, until the operator lets their store serve", async () => {
   await using site = await Site.start({
@@ -401,7 +427,7 @@ test("old nodes that return after a restore grant no lock, until the operator le
   });
   const [n1, n2] = site.nodes;
   await site.powerCut(() => site.untilBackedUp());
-  const [old, revision] = [site.storeId, site.backedUpRevision()];
+  const [old, revision] = [site.storeId, await site.backedUpRevision()];
   for (const { dataDir } of site.nodes) renameSync(dataDir, `${dataDir}.old`);
   await site.runOnAll("restore");
   await site.expectRecovered({ revision });
@@ -438,7 +464,7 @@ test("old nodes that return after a restore grant no lock, until the operator le
   expect((await site.send(n2, "GET", "/v1/backups")).body.owner).toBe(old);
 });
 
-test("a clone can be repeated, a copy says what it is, and only a takeover stops production", async () => {
+test("a clone can be repeated, one with production's location waits, and only a takeover stops production", async () => {
   const environment = { KEYHOLD_BACKUP_INTERVAL_MS: "1000" };
   await using site = await Site.start({ size: 1, environment });
   await using other = await Site.start({ size: 1, environment });
@@ -465,37 +491,41 @@ test("a clone can be repeated, a copy says what it is, and only a takeover stops
     expect(readdirSync(site.backups).join()).not.toContain(drill);
   }
 
-  const withoutTakeover = "KEYHOLD_RESTORE_FROM=s3://backups/keyhold keyhold server";
-  const copy = await startClone(withoutTakeover);
+  // It waits whether production runs or not, and leaves no trace.
+  for (const isDown of [false, true]) {
+    if (isDown) await production.kill();
+    await clone.kill();
+    other.lose(clone);
+    other.settings = { KEYHOLD_BACKUP_TO: site.backups, KEYHOLD_RESTORE_FROM: site.backups };
+    other.start(clone);
+    await site.untilWaiting(
+      clone,
+      `belongs to store ${storeId} .*KEYHOLD_TAKE_OVER_FROM=${storeId}`,
+    );
+  }
+  site.start(production);
+  await production.untilReady();
+  expect((await put()).status).toBe(200);
+
+  // A clone that runs, and is then given production's location, loses only its backups.
+  await startClone(runbooks.get("clone"));
+  const { storeId: copy } = await get(clone, "/v1/cluster");
+  await clone.stop();
+  clone.start(undefined, { KEYHOLD_BACKUP_TO: site.backups });
   await expect
     .poll(() => get(clone, "/v1/backups"), { timeout: msMax })
-    .toMatchObject({ owner: storeId, rivalStores: [storeId], lastSuccessAtMs: expect.any(Number) });
-  expect((await keyhold(["doctor", "--endpoints", clone.apiUrl])).stdout).toContain(
-    `keyhold snapshot take-over ${site.backups} --store ${copy}`,
-  );
-  expect(clone.lastOutput).toContain("sharing a backup location without a takeover is deprecated");
-  expect((await put()).status).toBe(200);
-  const status = await keyhold(["status", "-o", "json", "--endpoints", production.apiUrl]);
-  expect(JSON.parse(status.stdout).rivalStores).toEqual([copy]);
-  expect(status.stderr).toContain(`Warning: store ${copy} has run beside this one`);
-  const metrics = await (await fetch(`${production.apiUrl}/metrics`)).text();
+    .toMatchObject({
+      owner: storeId,
+      rivalStores: [storeId],
+      lastFailure: { message: expect.stringContaining(`belongs to store ${storeId}`) },
+    });
+  expect((await site.send(clone, "PUT", "/v1/config/k", "clone")).status).toBe(200);
+  expect((await site.files()).join()).not.toContain(copy);
+  const status = await keyhold(["status", "-o", "json", "--endpoints", clone.apiUrl]);
+  expect(JSON.parse(status.stdout).rivalStores).toEqual([storeId]);
+  expect(status.stderr).toContain(`Warning: store ${storeId} owns the backup location`);
+  const metrics = await (await fetch(`${clone.apiUrl}/metrics`)).text();
   expect(metrics).toContain("\nkeyhold_backup_rival_stores 1\n");
-
-  // Production is down during the next one, and so cannot know what that was.
-  await production.kill();
-  const unseen = await startClone(withoutTakeover);
-  site.start(production);
-  await site.untilWaiting(production, `store ${unseen} has replaced`);
-  expect(await keyhold(["snapshot", "take-over", site.backups, "--store", "typo"])).toMatchObject({
-    status: 2,
-    stderr: expect.stringContaining(storeId),
-  });
-  expect((await put()).body.replacedBy).toBe(unseen);
-  Object.assign(other, { storeId: unseen, newStoreId: storeId });
-  await other.run(runbooks.get("take-over"));
-  other.storeId = storeId;
-  await production.untilReady();
-  await site.untilWaiting(clone, `store ${storeId} has replaced`);
 
   const successor = await startClone(runbooks.get("restore"));
   await site.untilWaiting(production, `store ${successor} has replaced`);
@@ -511,6 +541,7 @@ test("a restore into another location says that the old store still serves, and 
   await site.untilBackedUp();
   const storeIdOf = async (node) => (await site.send(node, "GET", "/v1/cluster")).body.storeId;
   other.settings = { KEYHOLD_BACKUP_TO: join(other.directory, "new-site") };
+  mkdirSync(other.settings.KEYHOLD_BACKUP_TO);
   Object.assign(other, { storeId: await storeIdOf(old), backups: site.backups });
   await restored.kill();
   other.lose(restored);
@@ -518,9 +549,8 @@ test("a restore into another location says that the old store still serves, and 
   await restored.untilReady();
   other.newStoreId = await storeIdOf(restored);
 
-  expect(restored.lastOutput).not.toContain("took the backup location over");
   expect(restored.lastOutput).toContain(
-    `keyhold snapshot take-over ${site.backups} --store ${other.newStoreId} --replaces ${other.storeId}`,
+    `keyhold snapshot take-over OLD_LOCATION --store ${other.newStoreId} --replaces ${other.storeId}`,
   );
   expect((await put(old)).status).toBe(200);
   await other.run(runbooks.get("take-over"));
@@ -534,15 +564,17 @@ test("a purge and a key rotation are each followed by a backup", async () => {
   await using site = await Site.start({ environment: { KEYHOLD_ENCRYPTION_KEY_FILE: keyFile } });
   const [n1] = site.nodes;
   await site.cluster.untilSettled();
-  await until("the first backup", msMax, () =>
-    existsSync(site.backups)
-      ? readdirSync(site.backups).find((name) => name.endsWith(".verified"))
-      : undefined,
+  await until("the first backup", msMax, async () =>
+    (await site.files()).find((name) => name.endsWith(".verified")),
   );
   for (const value of ["leaked", "rotated"]) await site.send(n1, "PUT", "/v1/config/secret", value);
   const { modRevision } = (await site.send(n1, "GET", "/v1/config/secret")).body;
   await site.run("keyhold purge secret --all --yes");
-  await until("a backup follows", msMax, () => site.backedUpRevision() >= modRevision || undefined);
+  await until(
+    "a backup follows",
+    msMax,
+    async () => (await site.backedUpRevision()) >= modRevision || undefined,
+  );
 
   // A new leader does not wait for the pause between two extra backups.
   await site.killAll();
@@ -568,6 +600,8 @@ test("a cluster with a fixed list of members is restored offline, replaces a nod
   for (const { id, dataDir } of site.nodes)
     renameSync(join(site.directory, "restored", id), dataDir);
   site.start(n1, n2, n3);
+  await site.untilWaiting(n2, `belongs to store ${site.storeId}`);
+  await site.runOnAll("start-restored");
   await site.expectRecovered({ revision });
 
   await site.powerCut();

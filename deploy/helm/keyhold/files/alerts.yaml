@@ -284,7 +284,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Another store has served beside cluster {{ $labels.cluster_id }}, and both may grant the same lock.'
+          summary: 'Another store uses the backup location of cluster {{ $labels.cluster_id }}, and both may grant the same lock.'
           runbook: docs/operations/troubleshooting.md#two-stores-are-live
 
       - alert: KeyholdForeignPeer
