@@ -57,6 +57,7 @@ export type AppOptions = {
    */
   readonly certificateDaysLeft?: () => number | null;
   readonly hasPeerCertificate?: boolean;
+  readonly tlsLeaksMemory?: boolean;
   /** Returns the id of the master key that this node encrypts with, if it has one. */
   readonly encryptionKeyId?: NodeFacts["encryptionKeyId"];
   /** The names of the recovery settings that are set. */
@@ -153,6 +154,7 @@ export function createApp(options: AppOptions): App {
     auth,
     certificateDaysLeft,
     hasPeerCertificate,
+    tlsLeaksMemory: options.tlsLeaksMemory ?? false,
     encryptionKeyId,
     recoverySettings,
     disk,

@@ -163,6 +163,7 @@ export type NodeFacts = {
   readonly version: string;
   readonly auth: "off" | "required";
   readonly hasPeerCertificate: boolean;
+  readonly tlsLeaksMemory: boolean;
   readonly certificateDaysLeft: () => number | null;
   readonly encryptionKeyId: () => string | undefined;
   readonly recoverySettings: readonly string[];
@@ -177,6 +178,7 @@ export function clusterShape(
     version,
     auth,
     hasPeerCertificate,
+    tlsLeaksMemory,
     certificateDaysLeft,
     encryptionKeyId,
     recoverySettings,
@@ -218,6 +220,7 @@ export function clusterShape(
     watches: status.watches,
     certificateDaysLeft: certificateDaysLeft(),
     hasPeerCertificate,
+    tlsLeaksMemory,
     requiresAuthentication: auth === "required",
     encryptsAtRest: status.protections.includes("encryption"),
     encryptionKeyId: encryptionKeyId() ?? null,

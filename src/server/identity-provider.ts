@@ -37,8 +37,7 @@ export async function openIdentityProvider(
       "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required",
     );
   const signOn = settings.oidcScopes === "" ? undefined : await openSignOn(settings, logger);
-  const settingOf = ({ issuer }: Issuer) =>
-    issuer === settings.jwtIssuer ? "KEYHOLD_JWT_KEYS" : `the keys of ${issuer}`;
+  const settingOf = (issuer: Issuer) => keysSettingOf(settings, issuer);
   const texts = await Promise.all(settings.issuers.map((each) => readKeys(each, settingOf(each))));
 
   const trusted = settings.issuers.map((rules, i) => {
@@ -72,6 +71,16 @@ export async function openIdentityProvider(
       for (const { keys } of trusted) keys.close();
     },
   };
+}
+
+/** Rejects with UnusableKeys if `openIdentityProvider` would. It sends no request. */
+export async function checkProviderFiles(settings: NodeSettings, logger: Logger): Promise<void> {
+  if (settings.oidcScopes !== "") await openSignOn(settings, logger);
+  for (const issuer of settings.issuers) await readKeys(issuer, keysSettingOf(settings, issuer));
+}
+
+function keysSettingOf({ jwtIssuer }: NodeSettings, { issuer }: Issuer): string {
+  return issuer === jwtIssuer ? "KEYHOLD_JWT_KEYS" : `the keys of ${issuer}`;
 }
 
 async function openSignOn(settings: NodeSettings, logger: Logger): Promise<SignOnRelay> {

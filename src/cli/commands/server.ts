@@ -38,11 +38,17 @@ export function defineConfig(command: Command): void {
   for (const [name, description] of [
     [
       "check",
-      "validate a node's settings without starting it (exit code 2 if invalid, 78 if unsafe)",
+      "validate a node's settings and files without starting it (exit code 2 if invalid, 78 if unsafe)",
     ],
     ["print", "print every setting with its value and source; secrets are hidden"],
   ] as const) {
-    withNodeOptions(command.command(name))
+    const subcommand = command.command(name);
+    if (name === "check")
+      subcommand.option(
+        "--settings-only",
+        "skip the files that the settings name and the version of Node.js, to check another machine's settings",
+      );
+    withNodeOptions(subcommand)
       .description(description)
       .addHelpText(
         "after",

@@ -4,35 +4,45 @@ import { messageOf } from "../../base/assert.ts";
 import type { Result } from "../../base/result.ts";
 import { reachabilityWarning } from "../../settings/address-warnings.ts";
 import { type OptionName, options } from "../../settings/options.ts";
-import type { SettingsError } from "../../settings/settings.ts";
-import { loadSettings, type NodeSettings } from "../../settings/settings.ts";
+import type { SettingsError, SettingsSources } from "../../settings/settings.ts";
+import { loadSettings, type NodeSettings, readSettings } from "../../settings/settings.ts";
+import { tlsLeakOf } from "../../settings/tls-leak.ts";
 import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { environmentFrom } from "./environment-file.ts";
 
 /** Loads a node's settings from the parsed flags, the environment and the settings file. */
-export function settingsOf(
-  flags: Record<string, unknown>,
-  env: NodeJS.ProcessEnv = process.env,
-): Result<NodeSettings, SettingsError> {
-  const { config, ...rest } = flags;
-  return loadSettings({
-    flags: rest,
-    env,
-    configFile: typeof config === "string" ? config : undefined,
-    readText: (path) => readFileSync(path, "utf8"),
-    readBytes: (path) => readFileSync(path),
-    homeDirectory: homeDirectory(),
-    hostName: hostname(),
-  });
+export function settingsOf(flags: Record<string, unknown>): Result<NodeSettings, SettingsError> {
+  return loadSettings(sourcesOf(flags, process.env));
 }
 
 /** Like `settingsOf`, for a command beside the node: `--config` may name its environment file. */
 export function settingsOfService(
   flags: Record<string, unknown>,
 ): Result<NodeSettings, SettingsError> {
+  return loadSettings(sourcesOfService(flags));
+}
+
+function sourcesOf(
+  { config, ...flags }: Record<string, unknown>,
+  env: NodeJS.ProcessEnv,
+): SettingsSources {
+  return {
+    flags,
+    env,
+    configFile: typeof config === "string" ? config : undefined,
+    readText: (path) => readFileSync(path, "utf8"),
+    readBytes: (path) => readFileSync(path),
+    homeDirectory: homeDirectory(),
+    hostName: hostname(),
+  };
+}
+
+function sourcesOfService(flags: Record<string, unknown>): SettingsSources {
   const env = environmentFrom(flags["config"]);
-  return env === undefined ? settingsOf(flags) : settingsOf({ ...flags, config: undefined }, env);
+  return env === undefined
+    ? sourcesOf(flags, process.env)
+    : sourcesOf({ ...flags, config: undefined }, env);
 }
 
 /** A container's user may have neither HOME nor an entry in /etc/passwd. */
@@ -45,32 +55,57 @@ function homeDirectory(): string | undefined {
 }
 
 /** `keyhold config check`. Returns the exit code. */
-export async function checkSettings(flags: Record<string, unknown>): Promise<number> {
-  const settings = settingsOfService(flags);
-  if (settings.ok) {
+export async function checkSettings({
+  settingsOnly,
+  ...flags
+}: Record<string, unknown>): Promise<number> {
+  const sources = sourcesOfService(flags);
+  const settings = settingsOnly ? loadWithoutFiles(sources) : loadSettings(sources);
+  if (!settings.ok) return report([settings.error]);
+
+  const { errors, warnings } = settingsOnly
+    ? { errors: [], warnings: [] }
+    : await checkMachine(settings.value);
+  if (errors.length === 0)
     writeLines([`ok: node ${settings.value.nodeId} ${planOf(settings.value)}`]);
-    for (const warning of [
-      ...settings.value.warnings,
-      reachabilityWarning(settings.value),
-      ...(await fileWarnings(settings.value)),
-    ])
-      if (warning !== undefined) say(`keyhold: warning: ${warning}`);
-    return 0;
-  }
-  fail("usage", settings.error.message);
-  return settings.error.exitCode;
+  for (const warning of [
+    ...settings.value.warnings,
+    reachabilityWarning(settings.value),
+    ...warnings,
+  ])
+    if (warning !== undefined) say(`keyhold: warning: ${warning}`);
+  return report(errors);
 }
 
-/**
- * These are not errors, because the settings may be checked on a machine that lacks the node's
- * files.
- */
-async function fileWarnings(settings: NodeSettings): Promise<readonly string[]> {
-  const [{ openCertificates }, { openMasterKeys }, { readSuppliedToken }] = await Promise.all([
-    import("../../server/certificates.ts"),
-    import("../../server/master-keys.ts"),
-    import("../../server/first-admin.ts"),
-  ]);
+type Failure = Pick<SettingsError, "message" | "exitCode">;
+
+/** Returns the exit code of the first error. */
+function report(errors: readonly Failure[]): number {
+  for (const { message } of errors) fail("usage", message);
+  return errors[0]?.exitCode ?? 0;
+}
+
+/** Assumes that the files with the peer secret and with the cluster's size are valid. */
+function loadWithoutFiles(sources: SettingsSources): Result<NodeSettings, SettingsError> {
+  const given = readSettings(sources);
+  if (!given.ok) return given;
+  const { peerSecretFile } = given.value.values;
+  const readText = (path: string) => (path === peerSecretFile ? "s".repeat(32) : "1");
+  return loadSettings({ ...sources, readText });
+}
+
+/** Opens the node's files as a start does, and checks this version of Node.js. */
+async function checkMachine(
+  settings: NodeSettings,
+): Promise<{ readonly errors: readonly Failure[]; readonly warnings: readonly string[] }> {
+  const [{ openCertificates }, { openMasterKeys }, { readSuppliedToken }, { checkProviderFiles }] =
+    await Promise.all([
+      import("../../server/certificates.ts"),
+      import("../../server/master-keys.ts"),
+      import("../../server/first-admin.ts"),
+      import("../../server/identity-provider.ts"),
+    ]);
+  const errors: Failure[] = [];
   const warnings: string[] = [];
   const ignore = (): void => {};
   const warn = (_: object, message: string): void => void warnings.push(message);
@@ -79,11 +114,11 @@ async function fileWarnings(settings: NodeSettings): Promise<readonly string[]> 
     async () => (await openCertificates(settings, logger)).close(),
     async () => (await openMasterKeys(settings.encryptionKeyFile, logger)).close(),
     async () => void readSuppliedToken(settings),
+    () => checkProviderFiles(settings, logger),
   ])
-    await read().catch((error: unknown) =>
-      warnings.push(`the node would not start on this machine: ${messageOf(error)}`),
-    );
-  return warnings;
+    await read().catch((error: unknown) => errors.push({ message: messageOf(error), exitCode: 2 }));
+  const leak = tlsLeakOf(settings);
+  return { errors: leak === undefined ? errors : [...errors, leak], warnings };
 }
 
 function planOf({ members, clusterName, join, discovery }: NodeSettings): string {
@@ -96,15 +131,19 @@ function planOf({ members, clusterName, join, discovery }: NodeSettings): string
     : `will join the cluster at ${join}`;
 }
 
-/** `keyhold config print`. Secrets are shown only as set or not set. Returns the exit code. */
-export async function printSettings(flags: Record<string, unknown>): Promise<number> {
+/**
+ * `keyhold config print`. Returns the exit code. The output is a settings file. A secret that is set
+ * appears as null, which a node rejects unless its environment has that secret.
+ */
+export function printSettings(flags: Record<string, unknown>): number {
   const settings = settingsOfService(flags);
-  if (!settings.ok) return checkSettings(flags);
+  if (!settings.ok) return report([settings.error]);
   for (const name of Object.keys(options) as OptionName[]) {
-    const value = settings.value[name];
-    const shown =
-      options[name].kind === "secret" ? (value === "" ? "not set" : "set") : JSON.stringify(value);
-    writeLines([`${`${name}: ${shown}`.padEnd(40)} # ${settings.value.optionSources[name]}`]);
+    const source = settings.value.optionSources[name];
+    const value = source === "peerSecretFile" ? "" : settings.value[name];
+    const isHidden = options[name].kind === "secret" && value !== "";
+    const line = `${name}: ${JSON.stringify(isHidden ? null : value)}`;
+    writeLines([`${line.padEnd(40)} # ${source}${isHidden ? " (set, and hidden)" : ""}`]);
   }
   return 0;
 }

@@ -225,6 +225,7 @@ export class SimApi {
       noLeaderAdvice: () => undefined,
       certificateDaysLeft: () => null,
       hasPeerCertificate: false,
+      tlsLeaksMemory: false,
       onInternalError,
     });
     if (!this.isListening) app.beginClosing();

@@ -111,31 +111,76 @@ describe("config", () => {
     expect(stderr).toContain("--insecure");
   });
 
-  test("config check warns about each file that a start would reject", () => {
+  test("config check fails for each file that a start would reject, unless it skips them", () => {
     const [absent, token] = [join(directory, "absent"), join(directory, "token")];
     writeFileSync(token, "changeme");
-    const { status, stderr } = keyhold(["config", "check"], {
+    const env = {
       KEYHOLD_AUTH: "required",
       KEYHOLD_API_CERT_FILE: absent,
       KEYHOLD_API_KEY_FILE: absent,
       KEYHOLD_ENCRYPTION_KEY_FILE: absent,
       KEYHOLD_ADMIN_TOKEN_FILE: token,
-    });
-    expect(status).toBe(0);
-    expect(stderr.match(/(?<=would not start on this machine: ).*?(?= cannot be used)/g)).toEqual([
+      KEYHOLD_JWT_ISSUER: "https://issuer.test",
+      KEYHOLD_JWT_AUDIENCE: "keyhold",
+      KEYHOLD_JWT_KEYS: absent,
+    };
+    const { status, stdout, stderr } = keyhold(["config", "check"], env);
+    expect([status, stdout]).toEqual([2, ""]);
+    expect(stderr.match(/(?<=keyhold: ).*?(?= cannot be used)/g)).toEqual([
       "the certificate for api",
       "KEYHOLD_ENCRYPTION_KEY_FILE",
       "KEYHOLD_ADMIN_TOKEN_FILE",
+      "KEYHOLD_JWT_KEYS",
     ]);
+
+    const elsewhere = {
+      ...env,
+      KEYHOLD_PEERS: "http://127.0.0.1:7101",
+      KEYHOLD_PEER_SECRET_FILE: absent,
+      KEYHOLD_CLUSTER_SIZE_FILE: join(directory, "size"),
+    };
+    expect(keyhold(["config", "check", "--settings-only"], elsewhere)).toMatchObject({ status: 0 });
+  });
+
+  test("the output of config print reads back as the same settings", () => {
+    const [file, secretFile] = [join(directory, "printed.yaml"), join(directory, "peer-secret")];
+    const valuesIn = (text: string) => text.replaceAll(/ +# .*/g, "");
+    const secret = "s".repeat(32);
+    writeFileSync(secretFile, secret);
+    for (const env of [
+      {},
+      { KEYHOLD_TICK_MS: "20", KEYHOLD_PEER_SECRET_FILE: secretFile },
+      {
+        KEYHOLD_PEERS: "http://127.0.0.1:7101",
+        KEYHOLD_CLUSTER_SIZE: "3",
+        KEYHOLD_PEER_SECRET_FILE: secretFile,
+      },
+    ]) {
+      const { stdout } = keyhold(["config", "print"], env);
+      expect(stdout).toMatch(/^oidcClientSecret: "" /m);
+      writeFileSync(file, stdout);
+      const again = keyhold(["config", "print", "--config", file]);
+      expect([again.stderr, valuesIn(again.stdout)]).toEqual(["", valuesIn(stdout)]);
+    }
+
+    const env = { KEYHOLD_PEER_SECRET: secret };
+    writeFileSync(file, keyhold(["config", "print"], env).stdout);
+    expect(keyhold(["config", "check", "--config", file], env).status).toBe(0);
+    expect(keyhold(["config", "check", "--config", file])).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining("peerSecret"),
+    });
   });
 
   test("config check and config print read the environment file of the systemd unit", () => {
     const example = join(projectRoot(), "deploy/systemd/keyhold.env.example");
     const env = { KEYHOLD_NODE_ID: "n2", KEYHOLD_AUTH: "off" };
-    expect(keyhold(["config", "check", "--config", example], env)).toMatchObject({
-      status: 0,
-      stdout: expect.stringContaining("node n2 at https://n2.example.org:7101"),
-    });
+    expect(keyhold(["config", "check", "--settings-only", "--config", example], env)).toMatchObject(
+      {
+        status: 0,
+        stdout: expect.stringContaining("node n2 at https://n2.example.org:7101"),
+      },
+    );
     const { stdout } = keyhold(["config", "print", "--config", example, "--api-port", "8001"], env);
     expect(stdout).toMatch(/^auth: "required" +# environment$/m);
     expect(stdout).toMatch(/^apiPort: 8001 +# flag$/m);
@@ -162,7 +207,7 @@ describe("config", () => {
     });
     expect(status).toBe(0);
     expect(stdout).toMatch(/^apiPort: 8001 +# flag$/m);
-    expect(stdout).toMatch(/^peerSecret: set +# environment$/m);
+    expect(stdout).toMatch(/^peerSecret: null +# environment \(set, and hidden\)$/m);
     expect(stdout).not.toContain(secret);
   });
 });
