@@ -17,6 +17,7 @@ import { emptyHistory } from "../storage/incarnation-history.ts";
 import { noLineage, type OfflineFounding, writeLineage } from "./lineage-file.ts";
 import { type CheckedSnapshot, loadSnapshot } from "./load-snapshot.ts";
 import { NewState } from "./new-state.ts";
+import { protectionsOfSnapshot } from "./required-protections.ts";
 
 export type NewCluster = Pick<NewStore, "storeId" | "membership" | "instances"> & {
   readonly clusterId: string;
@@ -79,7 +80,7 @@ export function writeMemberIdentity(
   directory: string,
   id: string,
   { clusterId, membership, instances }: NewCluster,
-  former?: IdentityRecord,
+  former?: Partial<IdentityRecord>,
 ): void {
   const standing = {
     kind: "established",
@@ -132,10 +133,15 @@ export async function restoreCluster(
     }
     await loadSnapshot(state, snapshot, { ...plan, ...cluster });
     await state.finish();
+    // A node then starts on its directory only with authentication, or with that turned off.
+    const required = await protectionsOfSnapshot(snapshot);
+    const former = required.includes("authentication")
+      ? ({ hadAuthentication: true } as const)
+      : {};
     const founding = plan.founding && { ...plan.founding, revision: plan.revision };
     for (const [i, directory] of directories.entries()) {
       if (founding) await writeLineage(directory, cluster.storeId, { ...noLineage, founding });
-      writeMemberIdentity(directory, at(membership.voters, i), cluster);
+      writeMemberIdentity(directory, at(membership.voters, i), cluster, former);
     }
     return { storeId: cluster.storeId, directories };
   } catch (error) {

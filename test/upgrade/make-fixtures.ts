@@ -74,14 +74,13 @@ async function single(nodes: readonly TestNode[], root: string): Promise<Recorde
   const recorded = await populate(url);
 
   mkdirSync(join(root, "saved"));
-  const save = (file: string, flags: readonly string[], env = {}) =>
-    execFileSync(process.execPath, [main, "snapshot", "save", `saved/${file}`, ...flags], {
-      cwd: root,
-      env: { ...env, KEYHOLD_ENDPOINTS: url },
-    });
-  save("full", []);
-  save("encrypted", [], key);
-  save("keys-only", ["--keys-only"]);
+  execFileSync(process.execPath, [main, "snapshot", "save", "saved/encrypted"], {
+    cwd: root,
+    env: { ...key, KEYHOLD_ENDPOINTS: url },
+  });
+  // The CLI does not save an encrypted cluster in clear text.
+  for (const [file, path] of Object.entries({ full: "snapshot/full", "keys-only": "snapshot" }))
+    writeFileSync(join(root, "saved", file), await (await fetch(`${url}/v1/${path}`)).text());
 
   const location = join(root, "backups");
   mkdirSync(location);

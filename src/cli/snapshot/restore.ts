@@ -5,6 +5,7 @@ import {
   isOutage,
   reserveFirstRevision,
 } from "../../backup/catalog.ts";
+import { checkProtections } from "../../backup/required-protections.ts";
 import { DirectoryExists, restoreCluster } from "../../backup/restore.ts";
 import { checkSnapshot, InvalidSnapshot } from "../../backup/snapshot-reader.ts";
 import { verifyByRestoring } from "../../backup/verify.ts";
@@ -95,6 +96,12 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
   const { head, keys, leasedKeys } = snapshot;
   const delaysLocks = flags.freeLocks !== true;
   try {
+    // Each node checks its authentication when it starts.
+    await checkProtections(snapshot, {
+      auth: "required",
+      encryptionKeyFile: flags.encryptionKeyFile ?? "",
+      turnOff: process.env["KEYHOLD_TURN_OFF"] ?? "",
+    });
     const isFile = snapshot.url === file;
     const { founding, known } = await checkFounding(head, {
       chosenBy: isFile ? "file" : "location",

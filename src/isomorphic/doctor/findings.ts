@@ -133,7 +133,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
     ),
     ...warnIf(
       unencrypted.length > 0 && requires.includes("encryption"),
-      `encryption at rest is OFF on ${names(unencrypted)} but on for other members, so values are in clear text there, and in the backups of such a leader`,
+      `encryption at rest is OFF on ${names(unencrypted)} but on for other members, so values are in clear text there, and such a leader writes no backups`,
       "replace each, one at a time, with a node that has KEYHOLD_ENCRYPTION_KEY_FILE and an empty data directory",
     ),
     ...expiring.map(({ id, own }) => ({
@@ -223,7 +223,7 @@ function memberLimitFindings({ members, reported }: ClusterView): readonly Findi
   ];
 }
 
-/** Any member can become the leader, which encrypts the backups with its own key. */
+/** Any member can become the leader, which needs the cluster's key for the backups. */
 function keyFindings({ members }: ClusterView): readonly Finding[] {
   const keyIds = new Set(members.flatMap(({ own }) => own?.encryptionKeyId ?? []));
   const groups = [...keyIds].map((keyId) => {
@@ -232,7 +232,7 @@ function keyFindings({ members }: ClusterView): readonly Finding[] {
   });
   return warnIf(
     groups.length > 1,
-    `the members have different master keys (${groups.join("; ")}), and a backup opens only with the key of the leader that wrote it`,
+    `the members have different master keys (${groups.join("; ")}), and a leader without the key of most voters writes no backups`,
     "put the cluster's key on the first line of every key file, and keep the other key below it; see docs/operations/encryption.md#members-have-different-keys",
   );
 }

@@ -10,14 +10,14 @@ export const noS3 = {
 };
 
 /** An empty store. */
-export function newStore(storeId = "old"): MachineFixture {
+export function newStore(storeId = "old", addresses = {}): MachineFixture {
   const machine = new MachineFixture();
   const membership = {
     voters: ["n1"],
     votersOutgoing: [],
     learners: [],
     learnersNext: [],
-    addresses: {},
+    addresses,
     removed: [],
   };
   machine.initialize({ storeId, membership });
