@@ -63,12 +63,13 @@ export async function leaveLostStore(
   if (hadAuthentication) requireAll(["authentication"], settings, `store ${storeId} required`);
   const outcome = await awaitStoreStopped(
     { ...settings, discovery },
-    { instanceId: former.instanceId, end, voters },
+    { instanceId: former.instanceId, voters },
     options,
   );
   const offersLog = outcome === "stopped" && end.index > 0;
   const path = setStoreAside(dataDir, storeId, {
     former,
+    end: end.index > 0 ? end : undefined,
     next: {
       ...former,
       nodeId: toNodeId(settings.nodeId),

@@ -15,7 +15,6 @@ import { err, ok, type Result } from "../base/result.ts";
 import type { Wait } from "../base/waiting.ts";
 import { registeredId } from "../raft/registered-ids.ts";
 import type { Discovery } from "../settings/discovery.ts";
-import { formerStorePath } from "../storage/former-member.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
 import type { ClusterInfo, FirstMember, FormedCluster } from "../transport/cluster-info.ts";
 import { type Cluster, foundedCluster, joinedCluster } from "./cluster.ts";
@@ -36,7 +35,6 @@ import type { BootstrapOptions, BootstrapPorts, BootstrapSettings } from "./port
 import {
   bestSurvivor,
   restoringMark,
-  type SurvivingLog,
   survivingLogOf,
   warnOfIgnoredRestore,
 } from "./restoring-founder.ts";
@@ -118,7 +116,6 @@ async function foundUnlessRunning(
         ({ clusterId }) => !isStore(clusterId, recoverStore),
       );
       if (running !== undefined) {
-        reportIfAhead(survivingLogOf(instanceId), running, settings, options);
         const isFounder =
           standing.kind === "locked" &&
           sameSet(standing.set, running.first) &&
@@ -360,11 +357,9 @@ export async function awaitStoreStopped(
   settings: DiscoveryConfig,
   {
     instanceId,
-    end,
     voters,
   }: {
     readonly instanceId: string;
-    readonly end: SurvivingLog;
     readonly voters: readonly string[];
   },
   options: BootstrapOptions,
@@ -379,13 +374,10 @@ export async function awaitStoreStopped(
     for (;;) {
       const found = await survey(discovery.peerUrls, {}, ports);
       signal.throwIfAborted();
-      const recovered = membersIn(found, clusterName).find(
+      const isRecovered = membersIn(found, clusterName).some(
         ({ first }) => bestSurvivor(first)?.storeId === recoverStore,
       );
-      if (recovered !== undefined) {
-        reportIfAhead(end, recovered, settings, options);
-        return "recovered";
-      }
+      if (isRecovered) return "recovered";
       const blocker =
         stillRunning(found, recoverStore) ??
         missingForRecovery(found, ports.clusterSize()) ??
@@ -433,26 +425,6 @@ function missingVoters({ responses }: Survey, voters: readonly string[]): string
 
 function applicantOf(response: ClusterInfo): string | undefined {
   return response.kind === "established" ? undefined : response.applicant?.id;
-}
-
-/** Logs an error if the running cluster was founded from less than this node's log. */
-function reportIfAhead(
-  end: SurvivingLog | undefined,
-  { first }: FormedCluster,
-  { dataDir }: DiscoveryConfig,
-  { log }: BootstrapOptions,
-): void {
-  const used = bestSurvivor(first);
-  if (
-    end === undefined ||
-    (used?.storeId === end.storeId && (used.term - end.term || used.index - end.index) >= 0)
-  )
-    return;
-  log.error(
-    { path: formerStorePath(dataDir, end.storeId), ...end, foundedFrom: used },
-    "this node's log is ahead of the one that the new cluster was founded from, so the cluster may lack acknowledged writes. " +
-      "Keep this path, which may hold their only copy, and see Recover from quorum loss in the manual",
-  );
 }
 
 /**

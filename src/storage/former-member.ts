@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { readChecksummed, writeChecksummed } from "./checksummed-file.ts";
 import { tracesOfState } from "./directory.ts";
 import { syncDirectory } from "./durable-writes.ts";
 import { type IdentityRecord, readIdentity, writeIdentity } from "./identity-file.ts";
@@ -7,6 +8,14 @@ import { type IdentityRecord, readIdentity, writeIdentity } from "./identity-fil
 /** Tokens and other files that an operator may keep in the data directory stay where they are. */
 const records = ["PEERS", "KEYS", "HIGH-WATER", "RECOVERY", "LINEAGE"];
 const movingSuffix = ".moving";
+/**
+ * In a store's directory that was set aside, this file says where its log ends. It stays until a
+ * cluster is known to have started from at least that much.
+ */
+const unrecoveredFile = "UNRECOVERED";
+
+/** The last entry of a log. */
+export type LogEnd = { readonly term: number; readonly index: number };
 
 /**
  * Moves a former member's files into a subdirectory, and returns the subdirectory's path. It
@@ -40,10 +49,11 @@ export function formerStorePath(directory: string, storeId: string): string {
 export function setStoreAside(
   directory: string,
   storeId: string,
-  { former, next }: { readonly former: IdentityRecord; readonly next: IdentityRecord },
+  { former, next, end }: { readonly former: IdentityRecord; readonly next: IdentityRecord; readonly end?: LogEnd | undefined },
 ): string {
   const path = formerStorePath(directory, storeId);
   mkdirSync(path + movingSuffix, { mode: 0o700 });
+  if (end !== undefined) writeChecksummed(join(path + movingSuffix, unrecoveredFile), end);
   writeIdentity(path + movingSuffix, former);
   syncDirectory(directory);
   writeIdentity(directory, next);
@@ -59,7 +69,7 @@ export function finishSettingStoreAside(directory: string): void {
   if (name === undefined) return;
   const moving = join(directory, name);
   if (readIdentity(directory)?.standing.kind === "established") {
-    // It holds at most a copy of IDENTITY.
+    // It holds none of the member's own files.
     rmSync(moving, { recursive: true });
   } else {
     moveFiles(directory, moving);
@@ -71,6 +81,31 @@ export function finishSettingStoreAside(directory: string): void {
     renameSync(moving, path);
   }
   syncDirectory(directory);
+}
+
+/**
+ * Names the subdirectories with a store whose log may have entries that no recovery has kept. Once
+ * `isRecovered` has accepted one, it is never named again, whichever store the node has by then.
+ */
+export function unrecoveredStores(
+  directory: string,
+  isRecovered: (storeId: string, end: LogEnd) => boolean,
+): readonly string[] {
+  return readdirSync(directory).filter((name) => {
+    const storeId = /^store-([^.]+)/.exec(name)?.[1];
+    if (storeId === undefined || !isUnrecovered(directory, name)) return false;
+    const file = join(directory, name, unrecoveredFile);
+    const content = readChecksummed(file);
+    if (content.kind !== "present" || !isRecovered(storeId, content.body as LogEnd)) return true;
+    rmSync(file);
+    syncDirectory(join(directory, name));
+    return false;
+  });
+}
+
+/** False also once an operator has moved the subdirectory away. */
+export function isUnrecovered(directory: string, name: string): boolean {
+  return existsSync(join(directory, name, unrecoveredFile));
 }
 
 function moveFiles(directory: string, path: string): void {

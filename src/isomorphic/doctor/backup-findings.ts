@@ -54,6 +54,13 @@ export function lineageFindings(view: ClusterView): readonly Finding[] {
   };
   const later = new Set(statuses.flatMap((status) => status?.replacedBy ?? []));
   return [
+    ...members.flatMap(({ id, own }) =>
+      (own?.directoriesAhead ?? []).map((name) => ({
+        level: "wrong" as const,
+        what: `${name} in the data directory of ${id} is ahead of what the recovery started from, and may hold the only copy of acknowledged writes`,
+        help: "do not delete it. Copy the missing values to the cluster, then move it out of the data directory; see docs/operations/backup-and-recovery.md#recover-from-quorum-loss",
+      })),
+    ),
     ...[...later].map((storeId) => ({
       level: "wrong" as const,
       what: `store ${storeId} has replaced this store, ${reported.storeId}`,

@@ -1,7 +1,10 @@
+import { renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { lastVoters } from "../../../src/backup/recover-cluster.ts";
 import { leaveLostStore } from "../../../src/backup/recover-store.ts";
 import { ok } from "../../../src/base/result.ts";
+import { watchDirectoriesAhead } from "../../../src/bootstrap/directories-ahead.ts";
 import { awaitStoreStopped, discoverCluster } from "../../../src/bootstrap/discovery.ts";
 import { survivingLogOf, survivorMark } from "../../../src/bootstrap/restoring-founder.ts";
 import { readIdentity } from "../../../src/storage/identity-file.ts";
@@ -17,7 +20,6 @@ const config = {
 };
 const survivor = {
   instanceId: "old",
-  end: { storeId, term: 2, index: 9 },
   voters: ["n1", "n2.i0123abcd", "n3"],
 };
 const waits = "it waits";
@@ -93,35 +95,52 @@ test("the voters of a log are those of its last membership, also the outgoing on
   ).toEqual([["a"], ["b", "c"]]);
 });
 
+/** The data directory of a node that has returned after the recovery, and has set its log aside. */
+async function lateSurvivor() {
+  const { directory, storeId, lastIndex } = await stoppedSurvivor("n3");
+  const { clusterId } = readIdentity(directory).standing;
+  const foundedFrom = (term, index) => ({
+    clusterId: "new",
+    first: { n1: `a${survivorMark({ storeId, term, index })}` },
+  });
+  const running = { ...foundedFrom(1, 1), kind: "established", roster: { clusterName: "c" } };
+  const settings = { ...config, nodeId: "n3", dataDir: directory, recoverStore: storeId };
+  await leaveLostStore(settings, undefined, among([running]));
+  const log = { error: vi.fn() };
+  const start = (cluster) => watchDirectoriesAhead(directory, cluster, log);
+  return { directory, name: `store-${storeId}`, clusterId, lastIndex, foundedFrom, start, log };
+}
+
+const laterCluster = { clusterId: "later", first: { n1: "a" } };
+
 test.each([
-  { term: 2, index: 8, errors: 1 },
-  { term: 1, index: 50, errors: 1 },
-  { term: 2, index: 9, errors: 0 },
-  { term: 3, index: 1, errors: 0 },
+  { term: 6, more: -1, isAhead: true },
+  { term: 5, more: 50, isAhead: true },
+  { term: 6, more: 0, isAhead: false },
+  { term: 7, more: -1, isAhead: false },
 ])(
-  "a late survivor at term 2, index 9 reports a cluster that was founded from less: %o",
-  async ({ term, index, errors }) => {
-    const first = { n1: `a${survivorMark({ storeId, term, index })}` };
-    const roster = { clusterName: "c", members: [] };
-    const running = {
-      kind: "established",
-      clusterId: "new",
-      first,
-      roster,
-      removed: [],
-      instances: {},
-    };
-    const [before, after] = [among([running]), among([running])];
-    expect(await awaitStoreStopped(config, survivor, before)).toBe("recovered");
-    // This one had set its files aside already.
-    const directory = {
-      instanceId: `0123456789ab${survivorMark(survivor.end)}`,
-      standing: { kind: "new" },
-    };
-    await expect(discoverCluster(config, directory, after)).rejects.toBe(waits);
-    for (const { log } of [before, after])
-      expect(log.error.mock.calls.map(([{ path }]) => path)).toEqual(
-        Array(errors).fill(`/data/store-${storeId}`),
-      );
+  "a log that ends in term 6 is compared with the founder's, and the result outlasts that cluster: %o",
+  async ({ term, more, isAhead }) => {
+    const { directory, name, lastIndex, foundedFrom, start, log } = await lateSurvivor();
+    const ahead = isAhead ? [name] : [];
+    expect(start(foundedFrom(term, lastIndex + more))()).toEqual(ahead);
+    expect(log.error.mock.calls.map(([{ path }]) => path)).toEqual(
+      ahead.map((one) => join(directory, one)),
+    );
+    expect(start(laterCluster)()).toEqual(ahead);
   },
 );
+
+test("a directory is ahead until it is moved away, also if the record of its log's end is damaged", async () => {
+  const { directory, name, foundedFrom, start } = await lateSurvivor();
+  writeFileSync(join(directory, name, "UNRECOVERED"), "");
+  const ahead = start(foundedFrom(9, 99));
+  expect(ahead()).toEqual([name]);
+  renameSync(join(directory, name), join(directory, "kept"));
+  expect(ahead()).toEqual([]);
+});
+
+test("a directory is not ahead of its own store, which goes on after a recovery that was called off", async () => {
+  const { clusterId, start } = await lateSurvivor();
+  expect(start({ clusterId, first: {} })()).toEqual([]);
+});

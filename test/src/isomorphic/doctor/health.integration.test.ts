@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { keyringOf, newKey } from "../../../../src/security/encryption.ts";
@@ -34,6 +34,41 @@ test("a member with another master key is reported until it is rotated to the cl
   keyFile("own", common, own);
   await expect.poll(() => metricsOf(n3), patiently).toContain(`key_id="${commonId}"`);
   expect((await run(cluster, "doctor")).stdout).not.toContain("master key");
+});
+
+test("doctor fails while a directory that was set aside is ahead, also after a restart", async () => {
+  await using cluster = await TestCluster.start();
+  const [n1, n2, n3] = cluster.nodes;
+  const { storeId } = await (await fetch(`${n1.apiUrl}/v1/cluster`)).json();
+  await n3.kill();
+  const endpoints = ["--endpoints", `${n1.apiUrl},${n2.apiUrl}`];
+  expect(await keyhold(["put", "only-copy", "1", ...endpoints])).toMatchObject({ status: 0 });
+  await Promise.all([n1.kill(), n2.kill()]);
+
+  const kept = `${n1.dataDir}.kept`;
+  renameSync(n1.dataDir, kept);
+  rmSync(n2.dataDir, { recursive: true });
+  const recovery = {
+    KEYHOLD_INITIAL_CLUSTER: "",
+    KEYHOLD_PEERS: cluster.peerUrls.join(),
+    KEYHOLD_RECOVER_STORE: storeId,
+  };
+  for (const node of cluster.nodes) node.start(undefined, recovery);
+  const doctor = () => run(cluster, "doctor");
+  await expect.poll(doctor, patiently).toMatchObject({ status: 0 });
+
+  await n1.kill();
+  rmSync(n1.dataDir, { recursive: true });
+  renameSync(kept, n1.dataDir);
+  const ahead = { status: 10, stdout: expect.stringMatching(`store-${storeId}\\s+in\\s+the`) };
+  n1.start(undefined, recovery);
+  await expect.poll(doctor, patiently).toMatchObject(ahead);
+  await n1.kill();
+  n1.start(undefined, { ...recovery, KEYHOLD_RECOVER_STORE: "" });
+  await expect.poll(doctor, patiently).toMatchObject(ahead);
+
+  renameSync(join(n1.dataDir, `store-${storeId}`), kept);
+  await expect.poll(doctor, patiently).toMatchObject({ status: 0 });
 });
 
 test("status gives each node's reason after a loss of data, with and without a survivor", async () => {
