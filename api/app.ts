@@ -62,6 +62,8 @@ export type AppOptions = {
   readonly encryptionKeyId?: NodeFacts["encryptionKeyId"];
   /** The names of the recovery settings that are set. */
   readonly recoverySettings?: NodeFacts["recoverySettings"];
+  /** Names the directories that a recovery has set aside, and whose writes it may have lost. */
+  readonly directoriesAhead?: NodeFacts["directoriesAhead"];
   /** Returns the last measurement of the data disk. */
   readonly disk?: NodeFacts["disk"];
   /** Returns the number of requests that have arrived and are not read yet. */
@@ -110,6 +112,7 @@ export function createApp(options: AppOptions): App {
     lacksSnapshotSpace,
     encryptionKeyId = () => undefined,
     recoverySettings = [],
+    directoriesAhead = () => [],
     disk = () => undefined,
   } = options;
   const { certificateDaysLeft = () => null, hasPeerCertificate = false } = options;
@@ -157,6 +160,7 @@ export function createApp(options: AppOptions): App {
     tlsLeaksMemory: options.tlsLeaksMemory ?? false,
     encryptionKeyId,
     recoverySettings,
+    directoriesAhead,
     disk,
     readiness,
   };

@@ -167,6 +167,7 @@ export type NodeFacts = {
   readonly certificateDaysLeft: () => number | null;
   readonly encryptionKeyId: () => string | undefined;
   readonly recoverySettings: readonly string[];
+  readonly directoriesAhead: () => readonly string[];
   readonly disk: () => DiskSpace | undefined;
   /** The checks of `/readyz`. */
   readonly readiness: () => readonly ReadinessCheck[];
@@ -182,6 +183,7 @@ export function clusterShape(
     certificateDaysLeft,
     encryptionKeyId,
     recoverySettings,
+    directoriesAhead,
     disk,
     readiness,
   }: NodeFacts,
@@ -225,6 +227,7 @@ export function clusterShape(
     encryptsAtRest: status.protections.includes("encryption"),
     encryptionKeyId: encryptionKeyId() ?? null,
     recoverySettings,
+    directoriesAhead: directoriesAhead(),
     disk: disk() ?? null,
     notReady: readiness().flatMap((check) =>
       check.ok ? [] : { reason: check.reason, detail: check.detail },

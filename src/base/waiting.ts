@@ -13,7 +13,7 @@ export type WaitReason =
   | "members_unreachable"
   /** A peer does not respond. This node has no state, but it may have set a log aside. */
   | "peers_unreachable"
-  /** The leader does not accept this node yet, or no member in `KEYHOLD_JOIN` responds. */
+  /** The leader does not accept this node yet, or its settings lead to no member that responds. */
   | "cannot_join"
   /** The founders have not agreed yet. */
   | "forming"

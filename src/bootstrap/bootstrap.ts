@@ -4,12 +4,17 @@ import { ensureDirectory } from "../storage/directory.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
 import { ensurePrivate } from "../storage/private-directory.ts";
 import { SettingContradicted } from "./errors.ts";
+import { watchDirectoriesAhead } from "./directories-ahead.ts";
 import { type Established, establish } from "./establish.ts";
 import type { BootstrapOptions, BootstrapPorts } from "./ports.ts";
 import { type RealPortsOptions, realPorts } from "./real-ports.ts";
 
-/** Release `ownership`, the lock on the data directory, when the node closes. */
-export type Bootstrapped = Established & { readonly ownership: Ownership };
+export type Bootstrapped = Established & {
+  /** The lock on the data directory. Release it when the node closes. */
+  readonly ownership: Ownership;
+  /** Names the directories that a recovery has set aside, and whose writes it may have lost. */
+  readonly directoriesAhead: () => readonly string[];
+};
 
 type RealOptions = Omit<BootstrapOptions, "ports"> &
   RealPortsOptions & {
@@ -34,7 +39,9 @@ export async function bootstrap(
       ports: checkingFounder(realPorts(settings, options), settings),
     };
     await options.prepare?.(withPorts);
-    return { ...(await establish(settings, withPorts)), ownership };
+    const established = await establish(settings, withPorts);
+    const directoriesAhead = watchDirectoriesAhead(settings.dataDir, established, options.log);
+    return { ...established, ownership, directoriesAhead };
   } catch (error) {
     await ownership.release();
     throw error;
