@@ -33,12 +33,13 @@ export type RunningNode = {
 
 /**
  * - `removed`: the node was removed from the cluster.
+ * - `removedByAutopilot`: the same, for a node that then joins again.
  * - `dataLost`: its ID is registered with a different data directory.
  * - `copied`: its data directory is an old copy, or is also in use elsewhere.
  * - `foreignHistory`: its committed log conflicts with the cluster's.
  */
 export type NodeRetired = {
-  readonly kind: "removed" | "dataLost" | "copied" | "foreignHistory";
+  readonly kind: "removed" | "removedByAutopilot" | "dataLost" | "copied" | "foreignHistory";
   readonly message: string;
 };
 

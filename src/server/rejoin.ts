@@ -1,10 +1,52 @@
+import type { BootstrapPorts } from "../bootstrap/ports.ts";
+import { membersIn, survey } from "../bootstrap/survey.ts";
+import { operatorMark } from "../raft/registered-ids.ts";
+import type { NodeId } from "../raft/types.ts";
+import type { KeyholdNode } from "../service/node.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import type { NodeHost, NodeRetired, RunningNode } from "./host.ts";
 
+const pollMs = 1000;
+
+/** Whether the node sets its files aside and joins as a new instance, if its settings allow that. */
+export function mayRejoin({ kind }: NodeRetired): boolean {
+  // An operator's removal lasts, and an operator must find the cause of a conflicting log.
+  return kind !== "removed" && kind !== "foreignHistory";
+}
+
 /**
- * Starts a node, and starts it again whenever its cluster rejects its data directory. The next
- * start sets the files aside and joins as a new instance. A conflicting log still stops the node,
- * because it means that an operator must find the cause.
+ * Finds out who has removed this node. A peer's rejection does not say that, so a node that has not
+ * applied its removal queries the members until one has. Resolves with undefined on abort.
  */
+export async function removalKindOf(
+  { clusterName, discovery }: Pick<NodeSettings, "clusterName" | "discovery">,
+  { nodeId, clusterId }: { readonly nodeId: NodeId; readonly clusterId: string },
+  {
+    service,
+    ports,
+    signal,
+  }: {
+    readonly service: Pick<KeyholdNode, "isRemoved" | "membership">;
+    readonly ports: Pick<BootstrapPorts, "pause" | "resolve" | "discover">;
+    readonly signal: AbortSignal;
+  },
+): Promise<"removed" | "removedByAutopilot" | undefined> {
+  const kindIn = (removed: readonly string[]) =>
+    removed.includes(operatorMark(nodeId)) ? "removed" : "removedByAutopilot";
+  if (service.isRemoved(nodeId)) return kindIn(service.membership().removed);
+
+  const memberUrls = Object.values(service.membership().addresses).map(({ peerUrl }) => peerUrl);
+  const urls = [...(discovery?.peerUrls ?? []), ...memberUrls];
+  for (; !signal.aborted; await ports.pause(pollMs, signal)) {
+    const lists = membersIn(await survey(urls, {}, ports), clusterName)
+      .filter((member) => member.clusterId === clusterId && member.removed.includes(nodeId))
+      .flatMap(({ removed }) => removed);
+    if (lists.length > 0 && !signal.aborted) return kindIn(lists);
+  }
+  return undefined;
+}
+
+/** Starts a node, and starts it again whenever it is retired and `mayRejoin`. */
 export async function startRejoining(
   start: (host: NodeHost) => Promise<RunningNode>,
   host: NodeHost,
@@ -13,7 +55,7 @@ export async function startRejoining(
   /** Undefined if a restart was aborted or has failed. */
   let current: Promise<RunningNode | undefined>;
   const onRetired = (retirement: NodeRetired) => {
-    if (retirement.kind === "foreignHistory") return host.onRetired(retirement);
+    if (!mayRejoin(retirement)) return host.onRetired(retirement);
     host.logger.warn(
       { retired: retirement.kind },
       "the cluster no longer accepts this data directory; rejoining as a new instance",

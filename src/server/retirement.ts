@@ -10,13 +10,23 @@ import type { NodeHost, NodeRetired } from "./host.ts";
  */
 export type Retire = (kind: NodeRetired["kind"], advice?: string) => void;
 
-/** Returns a function that notifies the host on its first call only. */
-export function retirement(nodeId: string, host: Pick<NodeHost, "onRetired">): Retire {
+/**
+ * Returns a function that notifies the host on its first call only. A node that can rejoin passes
+ * `removalKind`, which resolves with undefined if the node stops first.
+ */
+export function retirement(
+  nodeId: string,
+  host: Pick<NodeHost, "onRetired" | "onFatal">,
+  removalKind?: () => Promise<NodeRetired["kind"] | undefined>,
+): Retire {
+  const notify: Retire = (kind, advice) =>
+    host.onRetired({ kind, message: retiredText(nodeId, kind, advice) });
   let isRetired = false;
   return (kind, advice) => {
     if (isRetired) return;
     isRetired = true;
-    host.onRetired({ kind, message: retiredText(nodeId, kind, advice) });
+    if (kind !== "removed" || removalKind === undefined) notify(kind, advice);
+    else removalKind().then((found) => found && notify(found), host.onFatal);
   };
 }
 
@@ -27,7 +37,9 @@ function retiredText(
 ): string {
   switch (kind) {
     case "removed":
-      return `${nodeId} was removed from the cluster and is stopping. Its ID cannot be reused; you can delete its data directory`;
+      return `${nodeId} was removed from the cluster and is stopping. Its ID cannot be reused. To add this node again, first empty its data directory`;
+    case "removedByAutopilot":
+      return `the autopilot removed ${nodeId} from the cluster. Its ID cannot be reused`;
     case "dataLost":
       return lostDataAdvice(nodeId);
     case "foreignHistory":

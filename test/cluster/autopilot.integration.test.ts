@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createClient } from "../../openapi/client/index.ts";
+import { createClient, unwrap } from "../../openapi/client/index.ts";
 import { memberName } from "../../src/base/member-name.ts";
 import { freePorts } from "../kit/ports.ts";
 import { TestNode } from "../kit/test-node.ts";
@@ -13,7 +13,7 @@ import { lab } from "../src/security/tls/lab.ts";
 
 const withinMs = 60_000;
 
-test("nodes with one configuration form a cluster, replace a lost disk, and scale 3, 5, 3, 5", {
+test("nodes with one configuration form a cluster, replace a lost disk, scale 3, 5, 3, 5, and keep an operator's removals", {
   timeout: 300_000,
 }, async () => {
   const directory = mkdtempSync(join(tmpdir(), "keyhold-test-"));
@@ -112,4 +112,21 @@ test("nodes with one configuration form a cluster, replace a lost disk, and scal
   const last = createClient({ endpoints: [nodes[4].apiUrl], ca: lab.cert, token });
   onTestFinished(() => last.close());
   expect(await last.config.get("kept")).toMatchObject({ ok: true, value: { value: 1 } });
+
+  // One node runs during its removal, and the other learns of it from its peers.
+  const [running, stopped] = (await voters("abcde")).slice(3);
+  await unwrap(client.cluster.remove(running));
+  expect(await nodes[3].untilEnded(withinMs)).toBe(78);
+  await nodes[4].stop();
+  await unwrap(client.cluster.remove(stopped));
+  for (const node of nodes.slice(3)) {
+    node.start();
+    expect(await node.untilEnded(withinMs)).toBe(78);
+    expect(node.output).toContain("To add this node again, first empty its data directory");
+  }
+  await voters("abc");
+
+  for (const { dataDir } of nodes.slice(3)) rmSync(dataDir, { recursive: true });
+  await scaleTo(5);
+  await voters("abcde", [running, stopped]);
 });
