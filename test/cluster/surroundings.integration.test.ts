@@ -144,7 +144,7 @@ describe.skipIf(lacksSlowSystem())(
     beforeAll(async () => {
       system = new SlowSystem();
       mount = join(system.directory, "mount");
-      mkdirSync(mount);
+      mkdirSync(join(mount, "backups"), { recursive: true });
       setKeys(key);
       writeFileSync(join(mount, "jwks.json"), provider.jwks);
       const certificates = Object.entries(await tlsSettings(mount, "n1")).filter(

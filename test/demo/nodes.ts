@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -36,6 +36,7 @@ export type Nodes = {
 export async function startNodes({ nodes, basePort, agoMs, signal }: NodesOptions): Promise<Nodes> {
   if (!existsSync(program)) throw new Error("Keyhold is not built yet. Run: make build");
   const directory = await mkdtemp(join(tmpdir(), "keyhold-demo-"));
+  await mkdir(join(directory, "backups"));
   const plans = Array.from({ length: nodes }, (_, index) => ({
     id: `n${index + 1}`,
     dataDir: join(directory, `n${index + 1}`),

@@ -1,4 +1,4 @@
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";
@@ -363,6 +363,7 @@ describe.skipIf(!hasBrowser)("three nodes without authentication", transcript, (
   let client: KeyholdClient;
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "keyhold-test-"));
+    mkdirSync(join(directory, "<b>backups"));
     const environment = {
       KEYHOLD_BACKUP_TO: join(directory, "<b>backups"),
       KEYHOLD_BACKUP_INTERVAL_MS: "1000",

@@ -5,6 +5,7 @@ import { directoryLocation } from "../../../src/backup/directory-location.ts";
 import { recoverCluster } from "../../../src/backup/recover-cluster.ts";
 import { restoreCluster } from "../../../src/backup/restore.ts";
 import { checkSnapshot } from "../../../src/backup/snapshot-reader.ts";
+import { checkFounding } from "../../../src/cli/snapshot/founding-check.ts";
 import { writePeersFile } from "../../../src/storage/peers-file.ts";
 import { inProcess } from "../../../src/system/files.ts";
 import { canTrace, failCalls, replacing, traceFiles } from "../../kit/file-calls.ts";
@@ -43,6 +44,8 @@ test.each(["", "/a/b", "/missing/../a"])(
   },
 );
 
+const check = (origin) => checkFounding(origin, { chosenBy: "location", s3: {} });
+
 test("a restore fails if its parent directory has an I/O error, and leaves nothing", async () => {
   const parent = join(memoryDirectory(), "parent");
   fs.mkdirSync(parent);
@@ -52,8 +55,9 @@ test("a restore fails if its parent directory has an I/O error, and leaves nothi
 });
 
 describe.runIf(canTrace)("when the call resolves", () => {
-  test("a backup, its name and a new directory are durable, and a large one was synced in parts", async () => {
+  test("a backup and its name are durable, and a large one was synced in parts", async () => {
     const root = memoryDirectory();
+    fs.mkdirSync(join(root, "to"));
     const location = directoryLocation(join(root, "to"), () => inProcess);
     const write = (name: string, sizes: number[]) =>
       traceFiles(root, () =>
@@ -62,13 +66,7 @@ describe.runIf(canTrace)("when the call resolves", () => {
           sizes.map((size) => Buffer.alloc(size)),
         ),
       );
-    expect(await write("a", [1, 1])).toEqual([
-      "mkdir to",
-      "sync .",
-      "write to/a",
-      "sync to/a",
-      "sync to",
-    ]);
+    expect(await write("a", [1, 1])).toEqual(["write to/a", "sync to/a", "sync to"]);
     expect(await write("b", [16 * 1024 * 1024, 1, 1])).toEqual([
       "write to/b",
       "sync to/b",
@@ -101,7 +99,9 @@ describe.runIf(canTrace)("when the call resolves", () => {
     const root = join(parent, "m1");
     writePeersFile(root, new Map());
     const steps = outsideStates(
-      await traceFiles(root, () => recoverCluster(root, { clusterName: "c", delaysLocks: true })),
+      await traceFiles(root, () =>
+        recoverCluster(root, { clusterName: "c", delaysLocks: true, check }),
+      ),
     );
     expect(steps.slice(steps.indexOf("mkdir state-00000002.new") + 1)).toEqual([
       "sync state-00000002.new",

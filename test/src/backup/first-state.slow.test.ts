@@ -75,12 +75,14 @@ test("a node restores once, above every revision that it sees, and delays the lo
   const [restoreFrom, backupTo, start] = [memoryDirectory(), memoryDirectory(), await newNode()];
   addBackup(restoreFrom);
   addBackup(backupTo, { revision: farAhead, isVerified: false });
-  const { send, storeId, revision, log } = await start({ restoreFrom, backupTo });
+  const { send, storeId, revision, log } = await start({
+    restoreFrom,
+    backupTo,
+    takeOverFrom: lost,
+  });
   expect(revision).toBeGreaterThan(farAhead);
   expect(readdirSync(restoreFrom)).toContain(`keyhold-restored-r${revision}`);
-  await until(() =>
-    readdirSync(backupTo).includes(`keyhold-store-${storeId}-from-${lost}-r${revision}`),
-  );
+  expect(readdirSync(backupTo)).toContain(`keyhold-store-${storeId}-from-${lost}-r${revision}`);
   expect(log()).toMatch(/has no .verified file.*restored a backup/s);
   expect(log()).not.toMatch(/leave its writes out|not encrypted|ABANDON/);
   expect((await send("POST", "locks/job/acquire", { ttlMs: 5_000 })).status).toBe(409);

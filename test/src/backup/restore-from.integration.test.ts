@@ -1,4 +1,4 @@
-import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { call } from "../../cluster/rest.ts";
@@ -11,7 +11,7 @@ const send = (node, method, path, json) =>
   call(node.apiUrl, { method, path, json, timeoutMs: 10_000 });
 
 test("nodes with empty directories and the same settings found a cluster from the newest backup, once", async () => {
-  const backups = join(temporaryDirectory(), "backups");
+  const backups = temporaryDirectory();
   await using cluster = await TestCluster.start({
     environment: { KEYHOLD_BACKUP_TO: backups, KEYHOLD_BACKUP_INTERVAL_MS: "1000" },
   });
@@ -26,6 +26,7 @@ test("nodes with empty directories and the same settings found a cluster from th
     );
   });
   const lost = await send(first, "POST", "/v1/locks/job/acquire", { ttlMs: 500 });
+  const { storeId } = (await send(first, "GET", "/v1/cluster")).body;
   await Promise.all(nodes.map((node) => node.kill()));
   for (const { dataDir } of nodes) rmSync(dataDir, { recursive: true });
 
@@ -36,6 +37,7 @@ test("nodes with empty directories and the same settings found a cluster from th
       KEYHOLD_ADVERTISE_API_URL: node.apiUrl,
       KEYHOLD_ADVERTISE_PEER_URL: cluster.peerUrls[nodes.indexOf(node)],
       KEYHOLD_RESTORE_FROM: from,
+      KEYHOLD_TAKE_OVER_FROM: storeId,
     });
   for (const node of nodes) start(node, join(backups, "absent"));
   expect(await first.untilEnded(60_000)).toBe(78);
@@ -69,7 +71,7 @@ test("nodes with empty directories and the same settings found a cluster from th
 });
 
 test("waiting nodes that get the setting one after the other found the restored cluster", async () => {
-  const backups = join(temporaryDirectory(), "backups");
+  const backups = temporaryDirectory();
   await using cluster = await TestCluster.start({
     environment: { KEYHOLD_BACKUP_TO: backups, KEYHOLD_BACKUP_INTERVAL_MS: "1000" },
   });
@@ -79,6 +81,8 @@ test("waiting nodes that get the setting one after the other found the restored 
   await until(
     async () => (await send(first, "GET", "/v1/backups")).body.backups[0]?.revision >= modRevision,
   );
+  const { storeId } = (await send(first, "GET", "/v1/cluster")).body;
+  const restore = { KEYHOLD_RESTORE_FROM: backups, KEYHOLD_TAKE_OVER_FROM: storeId };
   await Promise.all(nodes.map((node) => node.kill()));
   for (const { dataDir } of nodes) rmSync(dataDir, { recursive: true });
 
@@ -92,10 +96,10 @@ test("waiting nodes that get the setting one after the other found the restored 
     });
   // A setting of an earlier recovery keeps the last node from agreeing until it is restarted.
   start(last, { KEYHOLD_RECOVER_STORE: "1111111111111111" });
-  for (const node of [first, second]) start(node, { KEYHOLD_RESTORE_FROM: backups });
+  for (const node of [first, second]) start(node, restore);
   await until(() => last.lastOutput.includes("no node has a log of store"));
   await last.kill();
-  start(last, { KEYHOLD_RESTORE_FROM: backups });
+  start(last, restore);
 
   await last.untilReady();
   expect((await send(last, "GET", "/v1/config/count")).body.value).toBe(1);
@@ -129,7 +133,10 @@ async function withSeparateBackups(cluster, settings) {
       .toMatchObject([{ reason, detail: expect.stringContaining(detail) }]);
 
   await killAll();
-  for (const node of nodes) start(node);
+  for (const node of nodes) {
+    mkdirSync(directoryOf(node));
+    start(node);
+  }
   await backUp(nodes[0], "old");
   const { storeId } = (await send(nodes[0], "GET", "/v1/cluster")).body;
   return { directoryOf, start, killAll, backUp, untilWaiting, storeId };
@@ -179,7 +186,7 @@ test("a survivor waits for a peer's later backup, also after a restart, and then
   await killAll();
   for (const { dataDir } of [n2, n3]) rmSync(dataDir, { recursive: true });
 
-  const recover = { KEYHOLD_RECOVER_STORE: storeId };
+  const recover = { KEYHOLD_RECOVER_STORE: storeId, KEYHOLD_TAKE_OVER_FROM: storeId };
   for (const node of nodes) start(node, recover);
   await untilWaiting(n1, "later_backup", "n2 has the later backup");
   await n1.kill();

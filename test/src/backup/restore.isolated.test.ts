@@ -11,6 +11,7 @@ import { s3Location } from "../../../src/backup/s3-location.ts";
 import { checkSnapshot } from "../../../src/backup/snapshot-reader.ts";
 import { withStoppedNode } from "../../../src/backup/stopped-node.ts";
 import { verifyByRestoring } from "../../../src/backup/verify.ts";
+import { checkFounding } from "../../../src/cli/snapshot/founding-check.ts";
 import { restoreState } from "../../../src/machine/restore.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { tableNames } from "../../../src/machine/state/tables.ts";
@@ -246,7 +247,10 @@ test("with a stopped clock, each restore starts above earlier restores and later
 
 test("a location that cannot be written allows a restore, with a warning", async () => {
   const warnings = [];
-  const location = directoryLocation(join(memoryDirectory(), "absent/absent"));
+  const location = {
+    ...directoryLocation(memoryDirectory()),
+    write: () => Promise.reject(new Error("read-only")),
+  };
   expect(
     await reserveFirstRevision(location, { known: 1, wallTimeMs: 0 }, (text) =>
       warnings.push(text),
@@ -255,12 +259,14 @@ test("a location that cannot be written allows a restore, with a warning", async
   expect(warnings).toEqual([expect.stringContaining("cannot record this restore")]);
 });
 
+const check = (origin) => checkFounding(origin, { chosenBy: "location", s3: noS3 });
+
 function addVerified(directory, ...names) {
   for (const name of names)
     for (const file of [name, `${name}.verified`]) writeFileSync(join(directory, file), "");
 }
 
-test("a directory stands for the newest verified backup of its last store, if its stores are recorded", async () => {
+test("a directory stands for the newest verified backup of its owner", async () => {
   const directory = memoryDirectory();
   await expect(findSnapshot(directory, noS3)).rejects.toThrow("no verified backup");
   const lost = "keyhold-20260101T000000000Z-lost-r900.snapshot";
@@ -275,6 +281,8 @@ test("a directory stands for the newest verified backup of its last store, if it
   await expect(findSnapshot(directory, noS3)).rejects.toThrow("several stores");
   for (const name of ["keyhold-store-earlier", "keyhold-store-lost-from-earlier-r700"])
     writeFileSync(join(directory, name), "");
+  await expect(findSnapshot(directory, noS3)).rejects.toThrow("several stores");
+  writeFileSync(join(directory, "keyhold-store-lost-owns-1"), "");
   expect((await findSnapshot(directory, noS3)).name).toBe(lost);
 });
 
@@ -284,7 +292,7 @@ test("a directory is refused if one store has the highest revision and another t
   const production = "keyhold-20260601T000000000Z-production-r900.snapshot";
   addVerified(directory, rehearsal, production);
   await expect(findSnapshot(directory, noS3)).rejects.toThrow(
-    new RegExp(`several stores: .*${production}.*${rehearsal}.*keyhold snapshot take-over`),
+    /several stores.*: rehearsal .*, production .*Name the file of a backup/,
   );
   expect((await findSnapshot(join(directory, production), noS3)).name).toBe(production);
 });
@@ -336,7 +344,7 @@ test.each([
   );
   inflict(directory, { at: nodes[kind === "free" ? 0 : 1].keyAt + 1, bytes: Buffer.from("!") });
   const count = async ({ tables }) => `${[...tables.range("config", {})].length} keys`;
-  const result = await recoverCluster(directory, { clusterName: "c" }).then(
+  const result = await recoverCluster(directory, { clusterName: "c", check }).then(
     () => withStoppedNode(directory, undefined, count),
     ({ message }) => message,
   );
@@ -361,7 +369,7 @@ test("a cluster that was migrated from storage format 2 is recovered under the n
   const identity = readIdentity(directory);
   writeIdentity(directory, { ...identity, standing: { ...identity.standing, first: {} } });
   const recover = (isNameGiven) =>
-    recoverCluster(directory, { clusterName: "c", isNameGiven, delaysLocks: true });
+    recoverCluster(directory, { clusterName: "c", isNameGiven, delaysLocks: true, check });
   await expect(recover(false)).rejects.toThrow("--cluster-name");
   const { recovered } = await recover(true);
   expect(recovered.revision).toBeGreaterThan(revision);

@@ -291,7 +291,7 @@ describe.skipIf(lacks("minio"))("with MinIO", () => {
     const inspected = await keyhold(["snapshot", "inspect", "keys"], { cwd: directory, env });
     expect(inspected.stdout).toContain("keys only");
 
-    const { leaderId } = await ok(admin.cluster.status());
+    const { leaderId, storeId } = await ok(admin.cluster.status());
     await cluster.nodes.find(({ id }) => id === leaderId).kill();
     const { modRevision } = await ok(admin.config.put("pool", 3));
     const status = await until(
@@ -342,6 +342,7 @@ describe.skipIf(lacks("minio"))("with MinIO", () => {
       rmSync(dataDir, { recursive: true });
       renameSync(join(directory, id), dataDir);
     }
+    for (const node of cluster.nodes) node.start(undefined, { KEYHOLD_TAKE_OVER_FROM: storeId });
     await cluster.startAll();
     const read = (path, secret) =>
       call(cluster.urls[0], {

@@ -231,7 +231,7 @@ test("a backup from the future is reported by doctor and by a restore, and hides
   ]);
   expect(await findSnapshot(directory, {})).toMatchObject({
     name,
-    choice: expect.stringContaining("in the future"),
+    warning: expect.stringContaining("in the future"),
   });
 
   const [next] = plant(directory, { revision: 11 });

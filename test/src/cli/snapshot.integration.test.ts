@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -82,7 +82,7 @@ describe("a cluster is saved, lost and restored", transcript, () => {
     const verified = await snapshot("verify", backups);
     expect(verified).toMatchObject({
       status: 0,
-      stderr: expect.stringContaining("To choose, name a backup's file"),
+      stderr: expect.stringContaining("Name the file of a backup"),
     });
     expect(verified.stdout.match(/keyhold-\d\S+snapshot/g)).toEqual(names);
     writeFileSync(join(backups, at(names, 1)), "damaged");
@@ -298,16 +298,37 @@ test.each([
   expect(locks).toEqual(delayed);
 });
 
-test("an offline restore warns of a later backup in KEYHOLD_BACKUP_TO", async () => {
+test("an offline restore fails if KEYHOLD_BACKUP_TO has a later store, unless that is abandoned", async () => {
   const [file, location] = [join(temporaryDirectory(), "earlier.keyhold"), temporaryDirectory()];
   writeFileSync(file, snapshotOf(newStore()).join(""));
-  const later = join(location, `keyhold-20260101T000000000Z-old-r999999.snapshot`);
-  for (const path of [later, `${later}.verified`]) writeFileSync(path, "");
-
   const members = "n1=http://127.0.0.1:7101|http://127.0.0.1:7001";
-  const args = ["snapshot", "restore", file, "--to", `${file}.restored`, "--members", members];
-  const { status, stderr } = await run(args, { env: { KEYHOLD_BACKUP_TO: location } });
-  expect(status).toBe(0);
-  expect(stderr).toContain(`lacks the writes of the later backup ${later}`);
-  expect(stderr).toContain("--replaces old");
+  const restore = (to, env) =>
+    run(["snapshot", "restore", file, "--to", to, "--members", members], {
+      env: { KEYHOLD_BACKUP_TO: location, ...env },
+    });
+  const addBackup = (storeId, revision) => {
+    const path = join(location, `keyhold-20260101T000000000Z-${storeId}-r${revision}.snapshot`);
+    for (const each of [path, `${path}.verified`]) writeFileSync(each, "");
+  };
+  // An operator who names a file has chosen among the backups of its store.
+  addBackup("old", 999);
+  expect(await restore(`${file}.chosen`)).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining("KEYHOLD_TAKE_OVER_FROM=old"),
+  });
+
+  const later = "b".repeat(16);
+  addBackup(later, 999_999);
+  writeFileSync(join(location, `keyhold-store-${later}-owns-1-not-old`), "");
+  const to = `${file}.restored`;
+  expect(await restore(to)).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining(`set KEYHOLD_ABANDON_STORE=${later}`),
+  });
+  expect(await restore(to, { KEYHOLD_BACKUP_TO: join(location, "unmounted") })).toMatchObject({
+    status: 5,
+    stderr: expect.stringContaining("the directory does not exist"),
+  });
+  expect(existsSync(to)).toBe(false);
+  expect(await restore(to, { KEYHOLD_ABANDON_STORE: later })).toMatchObject({ status: 0 });
 });

@@ -2,6 +2,8 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { backupName } from "../../../src/backup/catalog.ts";
+import { directoryLocation } from "../../../src/backup/directory-location.ts";
+import { readOwnership } from "../../../src/backup/takeover.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
 import { keyhold } from "./command.ts";
@@ -23,7 +25,9 @@ function location() {
   return { directory, isChanged: () => readdirSync(directory).length > names.length };
 }
 
-const willStop = `Will stop:    ${production} (the owner; newest backup 5 min old)`;
+const ownershipIn = (directory) => readOwnership(directoryLocation(directory));
+
+const willStop = `Will stop:    ${production} (newest backup 5 min old)`;
 
 test.for([
   ["", "n\n", false],
@@ -42,39 +46,51 @@ test.for([
     }
     expect(await terminal.closed).toEqual([acts ? 0 : 1, null]);
     expect(terminal.screen).toContain(willStop);
-    expect(terminal.screen).toContain(`store ${production} has higher fencing tokens`);
+    expect(terminal.screen).toContain(`Store ${production} has higher fencing tokens`);
     expect(isChanged()).toBe(acts);
   },
 );
 
-test("a store that appears while the question is open is not stopped unannounced", async (context) => {
+test("a store that takes over while the question is open is not stopped unannounced", async (context) => {
   const { directory } = location();
   const command = `${process.execPath} ${keyholdMain} snapshot take-over ${directory} --store ${old}`;
   const terminal = new Terminal(context, command, {});
   await terminal.shows("Take over? [y/N]");
-  writeFileSync(join(directory, `keyhold-store-${other}-from-${production}-r4000000000`), "");
+  writeFileSync(join(directory, `keyhold-store-${other}-owns-2-not-${production}`), "");
   terminal.type("y\n");
   expect(await terminal.closed).toEqual([2, null]);
-  expect(terminal.screen).toContain(`would now also stop store ${other}`);
+  expect(terminal.screen).toContain("another store has just taken");
   expect(readdirSync(directory).join()).not.toContain(`${old}-owns`);
 });
 
-test("a script is not asked, and gets the roles on standard output", async () => {
-  expect(await keyhold(["snapshot", "take-over", location().directory, "--store", old])).toEqual({
+test("a script is not asked", async () => {
+  const { directory } = location();
+  expect(await keyhold(["snapshot", "take-over", directory, "--store", old])).toEqual({
     status: 0,
-    stdout: `${old}: the owner\n${production}: replaced\n`,
+    stdout: "",
     stderr: expect.stringContaining(willStop),
   });
+  expect(await ownershipIn(directory)).toMatchObject({ owner: old, replaced: [production] });
 });
 
-test("a store that makes its backups elsewhere is not said to stop", async () => {
+test("a store that makes its backups elsewhere can replace the owner", async () => {
   const { directory } = location();
-  const takeOver = (store, replaces) =>
-    keyhold(["snapshot", "take-over", directory, "--store", store, "--replaces", replaces]);
-  expect((await takeOver(other, production)).stderr).toContain(willStop);
-  expect((await takeOver(production, other)).stderr).toContain(
-    `Will stop:    no store\nNot stopped:  ${other}`,
+  const flags = ["--store", other, "--replaces", production];
+  expect((await keyhold(["snapshot", "take-over", directory, ...flags])).stderr).toContain(
+    willStop,
   );
+  expect((await ownershipIn(directory)).owner).toBe(other);
+});
+
+test("of several stores without an owner, only the one in --replaces is stopped", async () => {
+  const directory = temporaryDirectory();
+  for (const storeId of [old, production, other])
+    writeFileSync(join(directory, backupName({ storeId, revision: 7, createdAtMs: 1 })), "");
+  const flags = ["--store", production, "--replaces", old];
+  expect((await keyhold(["snapshot", "take-over", directory, ...flags])).stderr).toMatch(
+    new RegExp(`Will stop: +${old} [^,]*\\nNot stopped: +${other} .*loses its backups`),
+  );
+  expect(await ownershipIn(directory)).toMatchObject({ owner: production, replaced: [old] });
 });
 
 test.each([

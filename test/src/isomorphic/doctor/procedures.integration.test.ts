@@ -1,14 +1,16 @@
 /** Takes one cluster through several disasters, and runs only the commands that `doctor` prints. */
 import { execFile } from "node:child_process";
-import { cpSync, existsSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { call } from "../../../cluster/rest.ts";
 import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 import { TestCluster } from "../../../kit/test-cluster.ts";
 import { keyholdMain } from "../../../kit/test-node.ts";
 import { until } from "../../../kit/until.ts";
+import { lacks } from "../../../programs.ts";
+import { startMinio } from "../../backup/minio.ts";
 import { keyhold } from "../../cli/command.ts";
 
 const msMax = 60_000;
@@ -23,10 +25,13 @@ class Site {
   backups = join(this.directory, "the site's backups");
   fence = 0;
 
-  static async start() {
+  /** `s3` has the settings of a bucket that takes the place of the directory. */
+  static async start(s3) {
     const site = new Site();
+    mkdirSync(site.backups);
+    site.s3 = s3;
     site.cluster = await TestCluster.start({
-      environment: { KEYHOLD_BACKUP_TO: site.backups, KEYHOLD_BACKUP_INTERVAL_MS: "1000" },
+      environment: { KEYHOLD_BACKUP_TO: site.backups, KEYHOLD_BACKUP_INTERVAL_MS: "1000", ...s3 },
     });
     site.nodes = site.cluster.nodes;
     site.settings = { KEYHOLD_INITIAL_CLUSTER: "", KEYHOLD_PEERS: site.cluster.peerUrls.join() };
@@ -59,7 +64,9 @@ class Site {
   /** The last node is the first endpoint. */
   doctor(...flags) {
     const endpoints = this.cluster.urls.toReversed().join();
-    return keyhold(["doctor", "--endpoints", endpoints, "--timeout", "3s", ...flags]);
+    return keyhold(["doctor", "--endpoints", endpoints, "--timeout", "3s", ...flags], {
+      env: this.s3,
+    });
   }
 
   /** Runs `doctor` again with the `--lost` that a report offers. */
@@ -72,7 +79,7 @@ class Site {
     const procedure = stdout.slice(stdout.indexOf("\nProcedure: "));
     const commands = procedure.match(/^ {7}\S.*$/gm).join("\n");
     for (const node of nodes) {
-      const env = { PATH: process.env.PATH, KEYHOLD_DATA_DIR: node.dataDir };
+      const env = { PATH: process.env.PATH, KEYHOLD_DATA_DIR: node.dataDir, ...this.s3 };
       const script = `${shellFunction}\n${commands}`;
       const ran = await promisify(execFile)("bash", ["--norc", "-ec", script], { env });
       const settings = [...ran.stdout.matchAll(/^server (\w+)=(.*)$/gm)].map((one) => one.slice(1));
@@ -102,12 +109,10 @@ class Site {
 
   async untilBackedUp() {
     const { revision } = (await this.get(this.nodes[0], "/v1/cluster")).body;
-    const revisionOf = (name) => Number(/-r(\d+)\.snapshot\.verified$/.exec(name)?.[1]);
-    await until("a backup is current", msMax, () =>
-      existsSync(this.backups)
-        ? readdirSync(this.backups).find((name) => revisionOf(name) >= revision)
-        : undefined,
-    );
+    await until("a backup is current", msMax, async () => {
+      const backups = (await this.get(this.nodes[0], "/v1/backups"))?.body.backups;
+      return backups?.[0]?.revision >= revision;
+    });
   }
 }
 
@@ -155,7 +160,6 @@ test("doctor's commands recover from quorum loss, and replace an old node that r
   expect(mixed.stdout).toContain("2 of 3 voters are reachable");
   expect(mixed.stdout).toContain("Procedure: Replace the nodes of the old store");
   expect(mixed.stdout).not.toContain("KEYHOLD_RECOVER_STORE=");
-  expect(mixed.stdout).toMatch(/KEYHOLD_RECOVER_STORE .* still set .* follow the procedure first/);
   await site.kill(n3);
   await site.follow(mixed, [n3]);
   await site.expectServing();
@@ -199,7 +203,7 @@ test("doctor's commands restore a backup, stop the old nodes, and start empty ab
   const report = await site.doctor("--backups", site.backups);
   expect([report.status, report.stdout]).toEqual([
     10,
-    expect.stringMatching(/Procedure: Restore a backup\n.*every change after 2.*purged/s),
+    expect.stringMatching(/Procedure: Restore a backup\n.*every change after 2.*A purge/s),
   ]);
   await site.kill(...site.nodes);
   await site.follow(report, site.nodes);
@@ -230,4 +234,24 @@ test("doctor's commands restore a backup, stop the old nodes, and start empty ab
   await site.follow(nothing, site.nodes);
   await site.expectServing();
   expect((await site.get(n1, "/v1/config/k")).status).toBe(404);
+});
+
+test.skipIf(lacks("minio"))("doctor's commands restore a backup from S3", async () => {
+  const minio = await startMinio();
+  onTestFinished(minio.stop);
+  const url = "s3://backups/site";
+  await using site = await Site.start({ ...minio.environment, KEYHOLD_BACKUP_TO: url });
+  await site.untilBackedUp();
+  await site.lose(...site.nodes);
+
+  site.start(...site.nodes);
+  for (const node of site.nodes)
+    await site.untilAnswering(node, "/readyz", "the data directories are empty");
+  const report = await site.doctor("--backups", url);
+  expect(report.stdout).toContain("Procedure: Restore a backup");
+  await site.kill(...site.nodes);
+  await site.follow(report, site.nodes);
+  await site.expectServing();
+  expect((await site.get(site.nodes[0], "/v1/config/k")).body.value).toBe(1);
+  await site.untilBackedUp();
 });

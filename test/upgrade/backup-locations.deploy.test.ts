@@ -1,0 +1,143 @@
+/** Upgrades the stores of backup locations that 1.3.0 has left, in a directory and on S3. */
+import { randomUUID } from "node:crypto";
+import { rmSync } from "node:fs";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { temporaryDirectory } from "../kit/temporary-directory.ts";
+import { eventually } from "../kit/until.ts";
+import { lacks } from "../programs.ts";
+import { startMinio } from "../src/backup/minio.ts";
+import { Site } from "../src/backup/site.ts";
+import { keyhold } from "../src/cli/command.ts";
+import { builtRelease } from "./releases.ts";
+
+const released = builtRelease().main;
+
+async function expectOwnership(site: Site, expected: { owner?: string; rivalStores?: string[] }) {
+  await eventually(async () => {
+    const { owner, rivalStores } = await site.get("/v1/backups");
+    expect({ owner, rivalStores }).toEqual(expected);
+  });
+  const metrics = await (await fetch(`${site.node.apiUrl}/metrics`)).text();
+  expect(metrics).toContain(`\nkeyhold_backup_rival_stores ${expected.rivalStores?.length ?? 0}\n`);
+}
+
+describe.each(["a directory", "S3"])("in %s", (kind) => {
+  const it = test.skipIf(kind === "S3" && lacks("minio"));
+  let minio: Awaited<ReturnType<typeof startMinio>> | undefined;
+  beforeAll(async () => {
+    if (kind === "S3" && !lacks("minio")) minio = await startMinio();
+  }, 90_000);
+  afterAll(() => minio?.stop());
+
+  /** A new location, in which production runs on 1.3.0 and has a backup. */
+  async function newLocation() {
+    const url = kind === "S3" ? `s3://backups/${randomUUID()}` : temporaryDirectory();
+    const env = { ...minio?.environment, KEYHOLD_BACKUP_TO: url };
+    const newSite = () => Site.create(env);
+    const takeOver = async (...flags: string[]) => {
+      const ended = await keyhold(["snapshot", "take-over", url, ...flags], { env });
+      expect(ended).toMatchObject({ status: 0 });
+      return ended.stderr;
+    };
+    const production = await newSite();
+    const productionId = await production.serve({}, released);
+    await production.backUp("first");
+    return { restore: { KEYHOLD_RESTORE_FROM: url }, newSite, takeOver, production, productionId };
+  }
+
+  it("production and its clone both keep serving, until an operator chooses", async () => {
+    const { restore, newSite, takeOver, production, productionId } = await newLocation();
+    const clone = await newSite();
+    const cloneId = await clone.serve(restore, released);
+    await clone.backUp("clone on 1.3.0");
+    await expectOwnership(production, { owner: productionId, rivalStores: [cloneId] });
+
+    await production.serve();
+    await clone.backUp("clone beside an upgraded store");
+    await clone.serve(restore);
+    await production.backUp("upgraded");
+    await clone.backUp("upgraded clone");
+    await expectOwnership(production, { rivalStores: [cloneId] });
+    await expectOwnership(clone, { rivalStores: [productionId] });
+
+    const next = await newSite();
+    await next.start(restore);
+    await next.untilWaiting("other_store", "several stores");
+    const { backups } = await production.get("/v1/backups");
+    const { name } = backups.find(({ storeId }) => storeId === productionId);
+    const file = { KEYHOLD_RESTORE_FROM: `${restore.KEYHOLD_RESTORE_FROM}/${name}` };
+    await next.start(file);
+    await next.untilWaiting("other_store", "set another KEYHOLD_BACKUP_TO");
+    await next.node.stop();
+
+    const drill = await newSite();
+    await drill.serve({ ...file, KEYHOLD_BACKUP_TO: "" });
+    expect(await drill.read()).toBe("upgraded");
+    await drill.node.stop();
+    await production.backUp("after the drill");
+
+    expect(await takeOver("--store", productionId)).toContain(`Not stopped:  ${cloneId}`);
+    await expectOwnership(production, { owner: productionId });
+    await expectOwnership(clone, { owner: productionId, rivalStores: [productionId] });
+    await clone.expectServing();
+    await clone.untilBackupFails(`belongs to store ${productionId}`);
+
+    const nextId = await next.serve({ ...restore, KEYHOLD_TAKE_OVER_FROM: productionId });
+    expect(await next.read()).toBe("after the drill");
+    await production.untilReplacedBy(nextId);
+    await expectOwnership(clone, { owner: nextId, rivalStores: [nextId] });
+    await clone.expectServing();
+  });
+
+  it("a store that 1.3.0 restored in place keeps its backups, without an alert", async () => {
+    const { restore, production } = await newLocation();
+    await production.node.kill();
+    rmSync(production.node.dataDir, { recursive: true });
+    const storeId = await production.serve(restore, released);
+    await production.backUp("restored");
+
+    expect(await production.serve(restore)).toBe(storeId);
+    await production.backUp("upgraded");
+    await expectOwnership(production, {});
+  });
+
+  it.each(["a takeover", "a restore while it was down"])(
+    "a store that 1.3.0 stopped for %s stays stopped until it takes over",
+    async (cause) => {
+      const { restore, newSite, takeOver, production, productionId } = await newLocation();
+      await production.node.stop();
+      const next = await newSite();
+      const taking = cause === "a takeover" ? { KEYHOLD_TAKE_OVER_FROM: productionId } : {};
+      const nextId = await next.serve({ ...restore, ...taking }, released);
+      await next.backUp("next");
+      await production.start({}, released);
+      await production.untilReplacedBy(nextId);
+
+      await production.start();
+      await eventually(async () => expect(await production.write("late")).toBeDefined());
+      // This shows that the node has listed the location.
+      await expectOwnership(
+        production,
+        cause === "a takeover" ? { owner: nextId } : { rivalStores: [nextId] },
+      );
+      expect(await production.write("late")).toMatchObject({ replacedBy: nextId });
+
+      await takeOver("--store", productionId, "--replaces", nextId);
+      await production.node.untilReady();
+      await production.backUp("back");
+      await next.untilReplacedBy(productionId);
+    },
+  );
+
+  it("a restore stops a node of 1.3.0 only if it takes over", async () => {
+    const { restore, newSite, production, productionId } = await newLocation();
+    const next = await newSite();
+    await next.start(restore);
+    await next.untilWaiting("other_store", `KEYHOLD_TAKE_OVER_FROM=${productionId}`);
+    await production.backUp("last");
+
+    const nextId = await next.serve({ ...restore, KEYHOLD_TAKE_OVER_FROM: productionId });
+    expect(await next.read()).toBe("last");
+    await production.untilReplacedBy(nextId);
+  });
+});
