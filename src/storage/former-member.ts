@@ -49,7 +49,15 @@ export function formerStorePath(directory: string, storeId: string): string {
 export function setStoreAside(
   directory: string,
   storeId: string,
-  { former, next, end }: { readonly former: IdentityRecord; readonly next: IdentityRecord; readonly end?: LogEnd | undefined },
+  {
+    former,
+    next,
+    end,
+  }: {
+    readonly former: IdentityRecord;
+    readonly next: IdentityRecord;
+    readonly end?: LogEnd | undefined;
+  },
 ): string {
   const path = formerStorePath(directory, storeId);
   mkdirSync(path + movingSuffix, { mode: 0o700 });

@@ -215,7 +215,8 @@ describe.runIf(canTrace)("beside the log and the tables", () => {
     {
       what: "the move of a store",
       files: ["KEYS"],
-      act: (root) => setStoreAside(root, "s", { former: member, next: newcomer, end: { term: 2, index: 9 } }),
+      act: (root) =>
+        setStoreAside(root, "s", { former: member, next: newcomer, end: { term: 2, index: 9 } }),
       steps: [
         "mkdir store-s.moving",
         ...replacing("store-s.moving/UNRECOVERED"),
