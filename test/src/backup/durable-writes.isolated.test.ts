@@ -108,6 +108,7 @@ describe.runIf(canTrace)("when the call resolves", () => {
       "rename state-00000002.new state-00000002",
       "sync .",
       "remove PEERS",
+      ...replacing("LINEAGE"),
       ...replacing("IDENTITY"),
     ]);
   });

@@ -235,7 +235,7 @@ test("a backup from the future is reported by doctor and by a restore, and hides
   });
 
   const [next] = plant(directory, { revision: 11 });
-  expect(await findSnapshot(directory, {})).toMatchObject({ name: next, choice: undefined });
+  expect(await findSnapshot(directory, {})).toMatchObject({ name: next, warning: undefined });
 });
 
 test("a backup from the future does not count as one after a purge", async () => {
