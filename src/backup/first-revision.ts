@@ -5,7 +5,7 @@ import { type Revision, toRevision } from "../machine/types.ts";
  * nine hours at 30,000 writes per second. It is not larger, because it can put a store ahead of the
  * clock by as many microseconds.
  */
-const revisionMargin = 1_000_000_000;
+export const revisionMargin = 1_000_000_000;
 
 /** Leaves 10^15 safe integers for the restored store. The clock reaches it in the year 2223. */
 export const firstRevisionMax = 8_000_000_000_000_000;

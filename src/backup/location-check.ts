@@ -113,12 +113,12 @@ export class LocationCheck {
 /** Undefined if nothing changes. A listing may be stale, so only a later takeover revokes a stop. */
 function lineageAfter(
   { replacedBy, takeover: seen }: Lineage,
-  { owner, takeover, replaced }: Ownership,
+  { takenBy, takeover, replaced }: Ownership,
   storeId: string,
 ): Lineage | undefined {
   if (replacedBy !== null && takeover <= seen) return undefined;
-  if (replaced.includes(storeId)) return { replacedBy: owner ?? null, takeover };
-  return replacedBy !== null && owner === storeId ? { replacedBy: null, takeover } : undefined;
+  if (replaced.includes(storeId)) return { replacedBy: takenBy ?? null, takeover };
+  return replacedBy !== null && takenBy === storeId ? { replacedBy: null, takeover } : undefined;
 }
 
 /** The stores to alert about: those that keep this one from writing, or that write beside it. */

@@ -38,7 +38,10 @@ export async function awaitOwnership(
     const wait = await blocker?.(location);
     if (wait !== undefined) return wait;
     const detail = await claim(location, store, { ...store, wallTimeMs: Date.now() });
-    return detail === undefined ? undefined : { reason: "other_store", detail };
+    if (detail === undefined) return undefined;
+    // The founders of a store that starts at revision 1 have agreed to that, whatever is set later.
+    const first = store.from ? "" : ". To replace it, first empty this cluster's data directories";
+    return { reason: "other_store", detail: detail + first };
   };
   for (let last: Wait | undefined; ; await delay(retryMs, undefined, { signal })) {
     const wait = await attempt().catch(

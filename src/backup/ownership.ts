@@ -5,6 +5,7 @@
 //     keyhold-store-ID-from-OLD-rREVISION     the same, for a store that was restored from OLD
 //     keyhold-store-ID-owns-NUMBER            it took the location over; the highest number counts
 //     keyhold-store-ID-owns-NUMBER-not-OLD    the same, and that replaced OLD
+//     keyhold-store-ID-alone                  its takeover excludes all other stores, unlike one of 1.3.0
 //
 // No file is ever changed, so they need no conditional writes, and suit a bucket with a retention
 // policy. Nodes, restores and `doctor` all read them with `ownershipOf`, which does no I/O.
@@ -29,16 +30,19 @@ export type Catalog = {
 };
 
 export type Ownership = Pick<Catalog, "backups"> & {
-  /** The store of the last takeover. Before any takeover, the only store, if there is just one. */
+  /** The only candidate. */
   readonly owner: string | undefined;
   /**
-   * The owner, or all stores of a location that has several and no takeover. Releases before 2.0.0
-   * left such locations. Only an operator can choose among their stores.
+   * The stores that may be current. Releases before 2.0.0 let a store write beside the owner, and so
+   * may have left several. Only an operator can choose among them.
    */
   readonly candidates: readonly string[];
   /** The number of the last takeover, or 0. */
   readonly takeover: number;
-  /** The stores that must not serve: all but the owner that any takeover names. */
+  readonly takenBy: string | undefined;
+  /** Whether the last takeover excludes all other stores. */
+  readonly isExclusive: boolean;
+  /** The stores that must not serve: all but `takenBy` that any takeover names. */
   readonly replaced: readonly string[];
   /** The stores that have written here, each with the one that it came from. */
   readonly users: ReadonlyMap<string, string | undefined>;
@@ -62,6 +66,10 @@ export function takeoverName(storeId: string, number: number, replaces?: string)
   return `${markPrefix}${storeId}-owns-${number}${replaces ? `-not-${replaces}` : ""}`;
 }
 
+export function exclusiveName(storeId: string): string {
+  return `${markPrefix}${storeId}-alone`;
+}
+
 export function ownershipOf({ backups, names }: Catalog): Ownership {
   const users = new Map<string, string | undefined>(backups.map((one) => [one.storeId, undefined]));
   const withBackups = [...users.keys()];
@@ -77,20 +85,24 @@ export function ownershipOf({ backups, names }: Catalog): Ownership {
     })
     // Of two takeovers at the same moment, every reader must prefer the same one.
     .sort((a, b) => b.number - a.number || (a.storeId < b.storeId ? -1 : 1));
-  const [last] = takeovers;
-  const sharing = withBackups.length > 0 ? withBackups : [...users.keys()];
-  const candidates = last === undefined ? sharing : [last.storeId];
-  const owner = candidates.length === 1 ? candidates[0] : undefined;
+  const { storeId: takenBy, number: takeover = 0 } = takeovers[0] ?? {};
   const named = new Set(
     takeovers.flatMap(({ storeId, replaces }) => [storeId, replaces ?? storeId]),
   );
-  const replaced = [...named].filter((id) => id !== owner);
-  return { backups, owner, candidates, takeover: last?.number ?? 0, replaced, users };
+  const replaced = [...named].filter((id) => id !== takenBy);
+  const isExclusive = takenBy !== undefined && names.includes(exclusiveName(takenBy));
+
+  const writers = isExclusive ? [] : withBackups.filter((id) => !replaced.includes(id));
+  const current = [...new Set(takenBy === undefined ? writers : [...writers, takenBy])];
+  const candidates = current.length > 0 ? current : [...users.keys()];
+  const owner = candidates.length === 1 ? candidates[0] : undefined;
+  return { backups, owner, candidates, takeover, takenBy, isExclusive, replaced, users };
 }
 
-/** Whether a store that runs may write backups. Until a takeover, none loses that to another. */
-export function mayWrite({ owner, takeover, users }: Ownership, storeId: string): boolean {
-  return owner === storeId || (takeover === 0 && users.has(storeId));
+/** Whether a store that runs may write backups. Only an exclusive takeover takes that from it. */
+export function mayWrite(ownership: Ownership, storeId: string): boolean {
+  const { takenBy, isExclusive, replaced, users } = ownership;
+  return takenBy === storeId || (!isExclusive && users.has(storeId) && !replaced.includes(storeId));
 }
 
 /**

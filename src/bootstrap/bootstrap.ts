@@ -1,12 +1,11 @@
 import type { NodeSettings } from "../settings/settings.ts";
-import { tlsLeakOf } from "../settings/tls-leak.ts";
 import { ensureDirectory } from "../storage/directory.ts";
 import { type Ownership, takeOwnership } from "../storage/ownership.ts";
 import { ensurePrivate } from "../storage/private-directory.ts";
 import { watchDirectoriesAhead } from "./directories-ahead.ts";
-import { SettingContradicted } from "./errors.ts";
 import { type Established, establish } from "./establish.ts";
-import type { BootstrapOptions, BootstrapPorts } from "./ports.ts";
+import { checkingFounder } from "./founder-check.ts";
+import type { BootstrapOptions } from "./ports.ts";
 import { type RealPortsOptions, realPorts } from "./real-ports.ts";
 
 export type Bootstrapped = Established & {
@@ -46,23 +45,4 @@ export async function bootstrap(
     await ownership.release();
     throw error;
   }
-}
-
-/**
- * Every founder records its agreement before it tells the others, so a node that would leak memory
- * fails there. A member still starts and a new node still joins, so that an upgrade or a lost disk
- * causes no outage.
- */
-function checkingFounder(ports: BootstrapPorts, settings: NodeSettings): BootstrapPorts {
-  const leak = tlsLeakOf(settings);
-  if (leak === undefined) return ports;
-  const writeIdentity: typeof ports.records.writeIdentity = (identity) => {
-    if (identity.standing.kind === "locked")
-      throw new SettingContradicted({
-        ...leak,
-        message: `cannot found a cluster: ${leak.message}`,
-      });
-    ports.records.writeIdentity(identity);
-  };
-  return { ...ports, records: { ...ports.records, writeIdentity } };
 }

@@ -12,7 +12,7 @@ import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { get } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { RotatingCaller } from "./rest.ts";
+import { call, RotatingCaller } from "./rest.ts";
 
 const endMsMax = 20_000;
 
@@ -118,6 +118,24 @@ test.each([
     expect(await read([n1], "kept")).toBe("kept");
   },
 );
+
+test("a store that a member founded alone while its peers were down stops serving when they call", async () => {
+  await using cluster = await TestCluster.start();
+  const [n1, n2, n3] = cluster.nodes;
+  await put(cluster.nodes, "kept");
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  rmSync(n1.dataDir, { recursive: true });
+  n1.start(undefined, { KEYHOLD_INITIAL_CLUSTER: `n1=${cluster.peerUrls[0]}|${n1.apiUrl}` });
+  await n1.untilReady();
+
+  for (const node of [n2, n3]) node.start();
+  expect(await read([n2, n3], "kept")).toBe("kept");
+  const { storeId } = await (await fetch(`${n2.apiUrl}/v1/cluster`)).json();
+  const acquire = { method: "POST", path: "/v1/locks/l/acquire", json: { ttlMs: 500 } };
+  await expect
+    .poll(() => call(n1.apiUrl, { ...acquire, timeoutMs: 10_000 }))
+    .toMatchObject({ status: 503, body: { replacedBy: storeId } });
+});
 
 test("two members with lost disks do not form a new cluster while the third is slow, and it keeps its data", async () => {
   await using cluster = await TestCluster.start();

@@ -24,6 +24,8 @@ export const windowBytesDefault = 1024 * 1024;
 export const movedPerOwnByte = 4;
 /** A command is large if it has, or moves, more bytes than this share of a window. */
 const smallShareMax = 1 / 64;
+/** Urgent writes take their turns apart from the other writes of their callers. No principal has this name. */
+const urgentKey = "";
 /** A write that started with less of its timeout would probably end with an unknown outcome. */
 const commitShare = 1 / 4;
 
@@ -96,7 +98,8 @@ export class WriteWindow {
     // If apply had to pause for the checkpoint, the responses to renewals would wait too.
     const whenSaved = (release: Release) => () =>
       isLarge && this.#driver.isCheckpointBehind ? this.#unsaved.push(release) : release();
-    const key = caller.kind === "principal" ? caller.name : undefined;
+    const principal = caller.kind === "principal" ? caller.name : undefined;
+    const key = write.isUrgent ? urgentKey : principal;
     this.#waiters.add(waiter);
     waiter.giveUp = (isLarge ? this.#large : this.#small).enqueue({ key, weight }, (release) => {
       if (this.#waiters.delete(waiter))

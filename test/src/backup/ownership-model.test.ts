@@ -112,7 +112,7 @@ class World {
 }
 
 const index = fc.nat(20);
-const callsLeft = fc.oneof(fc.constant(Number.POSITIVE_INFINITY), fc.nat(4));
+const callsLeft = fc.oneof(fc.constant(Number.POSITIVE_INFINITY), fc.nat(6));
 const pick = (list, i) => list[i % list.length];
 
 /** What a new store has in KEYHOLD_TAKE_OVER_FROM. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findInCatalog, readCatalog } from "../../../src/backup/catalog.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
-import { claim } from "../../../src/backup/takeover.ts";
+import { claim, readOwnership, recordTakeover } from "../../../src/backup/takeover.ts";
 import { backupFiles, memoryLocation, startCheck } from "./memory-location.ts";
 
 const claimAs = (storeId, files, takeOverFrom = "") =>
@@ -10,6 +10,11 @@ const claimAs = (storeId, files, takeOverFrom = "") =>
     { storeId, from: { storeId: "old", revision: 9 } },
     { takeOverFrom, wallTimeMs: 5 },
   );
+
+async function takeOverAs(storeId, files) {
+  const location = memoryLocation(files);
+  await recordTakeover(location, await readOwnership(location), { storeId, wallTimeMs: 5 });
+}
 
 async function restored(files, chosen = "") {
   const location = memoryLocation(files);
@@ -42,6 +47,7 @@ describe("a new store", () => {
     expect(await claimAs("new", files, "old")).toBeUndefined();
     expect([...files].slice(2)).toEqual([
       "keyhold-store-new-from-old-r9",
+      "keyhold-store-new-alone",
       "keyhold-store-new-owns-5-not-old",
       "keyhold-store-new-owns-5",
       "keyhold-store-new-outlives-old",
@@ -152,7 +158,8 @@ describe("a location of 1.3.0 without a takeover", () => {
   });
 
   test("takes the backups of the other store, and not its service, when one takes over", async () => {
-    const files = new Set([...shared, "keyhold-store-a-owns-5"]);
+    const files = new Set(shared);
+    await takeOverAs("a", files);
     expect(await checked("a", files)).toEqual({ replacedBy: null, mayBackUp: true, owner: "a" });
     expect(await checked("b", files)).toEqual({
       replacedBy: null,
@@ -168,5 +175,36 @@ describe("a location of 1.3.0 without a takeover", () => {
     expect(
       (await checked("a", new Set([...shared, "keyhold-store-a-owns-5"]), lineage)).replacedBy,
     ).toBeNull();
+  });
+});
+
+describe("a location in which 1.3.0 restored a store after a takeover, and without another", () => {
+  const names = [
+    ...backupFiles("a", 7, 1),
+    ...backupFiles("b", 5_000, 2),
+    "keyhold-store-b-owns-5-not-a",
+    ...backupFiles("c", 9_000, 3),
+  ];
+
+  test("keeps the backups of the later store, and stops only the replaced one", async () => {
+    expect(await checked("c", new Set(names))).toEqual({ replacedBy: null, mayBackUp: true });
+    expect(await checked("b", new Set(names))).toMatchObject({ replacedBy: null, mayBackUp: true });
+    expect(await checked("a", new Set(names))).toEqual({ replacedBy: "b", mayBackUp: false });
+  });
+
+  test("is restored only from the store that is named", async () => {
+    expect((await restored(new Set(names))).choice).toMatch(/several stores.*: c \(.*, b \(/);
+    expect((await restored(new Set(names), "c")).name).toBe(backupFiles("c", 9_000, 3)[0]);
+  });
+
+  test("lets no setting stop a store that it does not name", async () => {
+    const files = new Set(names);
+    expect(await claimAs("new", files, "a")).toContain("already replaced");
+    expect(await claimAs("new", files, "c")).toMatch(/would also stop store b.* --store c$/);
+    expect([...files]).toEqual(names);
+
+    await takeOverAs("c", files);
+    expect(await claimAs("new", files, "c")).toBeUndefined();
+    expect((await checked("c", files)).replacedBy).toBe("new");
   });
 });

@@ -296,6 +296,7 @@ test("KEYHOLD_RECOVER_STORE keeps the best surviving log, and can stay set", asy
     "save",
     "--stale",
     join(site.directory, "stale"),
+    `--encryption-key-file=${keyFile}`,
     ...endpoints,
   ]);
   expect(saved.stderr).toMatch(
@@ -410,7 +411,7 @@ test.for(["a directory", "S3"])(
     const before = await takeovers();
     for (const { dataDir } of site.nodes) renameSync(dataDir, `${dataDir}.unmounted`);
     site.start(n1, n2, n3);
-    await site.untilWaiting(n2, `belongs to store ${site.storeId} .*already replaced`);
+    await site.untilWaiting(n2, new RegExp(`belongs to store ${site.storeId} .*already replaced`));
     await site.killAll();
     expect(await takeovers()).toEqual(before);
     site.lose(n1, n2, n3);
@@ -500,7 +501,7 @@ test("a clone can be repeated, one with production's location waits, and only a 
     other.start(clone);
     await site.untilWaiting(
       clone,
-      `belongs to store ${storeId} .*KEYHOLD_TAKE_OVER_FROM=${storeId}`,
+      new RegExp(`belongs to store ${storeId} .*KEYHOLD_TAKE_OVER_FROM=${storeId}`),
     );
   }
   site.start(production);

@@ -94,6 +94,22 @@ test.each([
   expect(done.at(-1)).toBe("c");
 });
 
+test("the end of a lease with a large value does not wait behind a backlog of puts", async () => {
+  const { cluster, node, send } = start();
+  const granting = node.execute(make.lease(60_000), options);
+  await cluster.tick(1);
+  const { leaseId } = (await granting).value;
+  await send(make.put("leased", "x".repeat(1_000), { lease: leaseId }));
+
+  const done: string[] = [];
+  const puts = Array.from({ length: 12 }, (_, i) => make.put(`k${i}`, "x".repeat(6_000)));
+  for (const body of [...puts, make.revoke(leaseId)])
+    void node.execute(body, options).then(({ ok }) => ok && done.push(body.kind));
+  await cluster.tick(200);
+  expect(done).toHaveLength(13);
+  expect(done.indexOf("leaseRevoke")).toBeLessThanOrEqual(2);
+});
+
 test("a delete that finds no space in time fails, and leaves its key", async () => {
   const { cluster, node, isBehind, send, keysIn } = start();
   for (const key of ["a", "b"]) await send(make.put(key, "x".repeat(25_600)));

@@ -136,7 +136,10 @@ async function situationOf(
 const lost = urls;
 const backups = [oldBackup];
 const takenOver = ["keyhold-store-new-owns-1-not-old"];
-const drilled = { backups: [newBackup, oldBackup], names: ["keyhold-store-old-owns-1"] };
+const drilled = {
+  backups: [newBackup, oldBackup],
+  names: ["keyhold-store-old-owns-1", "keyhold-store-old-alone"],
+};
 const kind = (name, fields = {}) => ({ kind: name, ...fields });
 const serving = (node) => [node(leads), node(follows), node(follows)];
 const withMembers = (change) => ({ members: members.map((one) => ({ ...one, ...change(one) })) });
