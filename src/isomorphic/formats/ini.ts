@@ -13,7 +13,9 @@ export function parseIni(text: string, warn: Warn): Fields {
     | { readonly name: string; readonly indent: number; readonly isList: boolean }
     | undefined;
   let blankLines = 0;
-  for (const [index, whole] of text.split("\n").entries()) {
+  const lines = text.split("\n");
+  const markers = commentMarkersOf(lines);
+  for (const [index, whole] of lines.entries()) {
     const line = whole.trim();
     if (line === "") blankLines += 1;
     if (/^(?:[;#]|$)/.test(line)) continue;
@@ -23,7 +25,8 @@ export function parseIni(text: string, warn: Warn): Fields {
     const bareName = /^(\w[\w.-]*)(?:\s+[;#].*)?$/.exec(line)?.[1];
     if (last !== undefined && indent > last.indent) {
       // Python continues the value here, whereas Git, PHP and MySQL start an option or a section.
-      if (!last.isList && (title !== undefined || /^[\w.-]+\s*=(?!=)/.test(line))) {
+      const isAmbiguous = !last.isList && (title !== undefined || /^[\w.-]+\s*=(?!=)/.test(line));
+      if (isAmbiguous && !endsInOpenList(String(section.get(last.name)))) {
         throw new FormatError(
           `has an indented ${where}, which may continue the value of ${last.name}. Remove the indentation, or start that value on a line of its own`,
         );
@@ -52,7 +55,7 @@ export function parseIni(text: string, warn: Warn): Fields {
         throw new FormatError(`has an invalid ${where}: expected [section] or name=value`);
       const name = line.slice(0, at).trim();
       if (section.has(name)) throw new FormatError(`repeats ${name} in ${where}`);
-      const value = iniValueOf(line.slice(at + 1));
+      const value = iniValueOf(line.slice(at + 1), markers);
       if (value === undefined) {
         throw new FormatError(
           `has a ; or # in the value of ${name} in ${where}. Put the value in quotes, or the comment on a line of its own`,
@@ -74,17 +77,50 @@ export function parseIni(text: string, warn: Warn): Fields {
   );
 }
 
+/** Whether a value stops after a comma inside brackets, so that the next line must continue it. */
+function endsInOpenList(value: string): boolean {
+  return value.endsWith(",") && value.lastIndexOf("[") > value.lastIndexOf("]");
+}
+
+const quotedValue = /^\s*(?:"([^"]*)"|'([^']*)')\s*(?:[;#].*)?$/;
+
+/** Splits an unquoted value at the first `;` or `#` that could start a comment. */
+function splitAtMarker(text: string) {
+  // A value can start with #, as a color does.
+  const found = /(?<=\s);|(?<=\s)#\s|#(?<=\S\s+#)/.exec(text);
+  if (found === null) return undefined;
+  const before = text.slice(0, found.index);
+  return {
+    value: before.trim(),
+    marker: text.charAt(found.index),
+    hasSpaceAfter: /\s/.test(text.charAt(found.index + 1)),
+    isAligned: /^(?:\s\s|.?\t)$/.test(before.slice(-2)),
+  };
+}
+
+/**
+ * The characters that start a comment after a value in this file. Only a comment is set off by two
+ * spaces or a tab, so one such line shows what the file's own reader does with the others.
+ */
+function commentMarkersOf(lines: readonly string[]): ReadonlySet<string> {
+  return new Set(
+    lines.flatMap((line) => {
+      const text = /^[^\s;#[=:][^=:]*[=:](.*)/.exec(line.trimEnd())?.[1];
+      const split = text === undefined || quotedValue.test(text) ? undefined : splitAtMarker(text);
+      return split?.isAligned && split.hasSpaceAfter ? [split.marker] : [];
+    }),
+  );
+}
+
 /**
  * Returns undefined if a `;` or `#` may be part of the value, as it is for Python, or start a
- * comment, as it does for most other readers. Only a comment is set off by two spaces or a tab.
+ * comment, as it does for most other readers.
  */
-function iniValueOf(text: string): string | undefined {
-  const quoted = /^\s*(?:"([^"]*)"|'([^']*)')\s*(?:[;#].*)?$/.exec(text);
+function iniValueOf(text: string, commentMarkers: ReadonlySet<string>): string | undefined {
+  const quoted = quotedValue.exec(text);
   if (quoted !== null) return quoted[1] ?? quoted[2] ?? "";
-  // A value can start with #, as a color does.
-  const marker = /(?<=\s);|(?<=\s)#\s|#(?<=\S\s+#)/.exec(text);
-  if (marker === null) return text.trim();
-  const before = text.slice(0, marker.index);
-  const isAligned = /^(?:\s\s|.?\t)$/.test(before.slice(-2));
-  return isAligned && /^.\s/.test(text.slice(marker.index)) ? before.trim() : undefined;
+  const split = splitAtMarker(text);
+  if (split === undefined) return text.trim();
+  const isComment = split.hasSpaceAfter && (split.isAligned || commentMarkers.has(split.marker));
+  return isComment ? split.value : undefined;
 }
