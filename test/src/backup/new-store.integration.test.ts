@@ -106,7 +106,7 @@ test.each(["the setting", "the command"])(
     await next.start();
     await next.untilWaiting("other_store", `KEYHOLD_TAKE_OVER_FROM=${old}`);
     expect(readdirSync(url).join()).not.toContain(storeId);
-    expect((await production.get("/v1/cluster")).replacedBy).toBeUndefined();
+    expect((await production.get("/v1/cluster")).replacedBy).toBeNull();
 
     if (means === "the setting") await next.start({ KEYHOLD_TAKE_OVER_FROM: old });
     else await keyhold(["snapshot", "take-over", url, "--store", storeId, "--replaces", old]);
