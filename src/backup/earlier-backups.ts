@@ -247,7 +247,7 @@ export class EarlierBackups implements BackupCheck {
     return {
       reason: "no_surviving_log",
       detail:
-        `KEYHOLD_RECOVER_STORE is set, but no node has a log of store ${this.#settings.recoverStore}. Start a node that has one. ` +
+        `KEYHOLD_RECOVER_STORE is set, but no node has a log of store ${this.#settings.recoverStore}. Check that the data directories are mounted, and start every node that has data. ` +
         `If none is left, remove the setting, and set KEYHOLD_RESTORE_FROM to restore a backup${takeOver}`,
     };
   }

@@ -15,6 +15,7 @@ import { checkRestart, requireAll } from "../bootstrap/protections.ts";
 import { survivorMark } from "../bootstrap/restoring-founder.ts";
 import { toNodeId } from "../raft/types.ts";
 import type { Keyring } from "../security/encryption.ts";
+import { otherStoreAdvice } from "../settings/recovery.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { finishSettingStoreAside, setStoreAside } from "../storage/former-member.ts";
 import { readIdentity } from "../storage/identity-file.ts";
@@ -39,12 +40,8 @@ export async function leaveLostStore(
   // `establish` rejects the directory of another node.
   if (memberName(former.nodeId) !== settings.nodeId) return;
   const storeId = storeIdOf(former.standing.clusterId);
-  if (storeId !== recoverStore) {
-    return options.log.info(
-      { storeId, recoverStore },
-      `KEYHOLD_RECOVER_STORE names another store, and is ignored. To recover this node's store, set it to ${storeId}`,
-    );
-  }
+  const ignored = otherStoreAdvice(settings, storeId);
+  if (ignored !== undefined) return options.log.info({ storeId, recoverStore }, ignored);
 
   checkRestart(former, settings);
   const { end, voters, hadAuthentication } = await withOwnedNode(

@@ -30,6 +30,7 @@ import {
   waitingMessage,
   withResponse,
 } from "./formation.ts";
+import { cloneBlocker } from "./misdirected-clone.ts";
 import { lockIfBackupsAgree } from "./peer-backups.ts";
 import type { BootstrapOptions, BootstrapPorts, BootstrapSettings } from "./ports.ts";
 import {
@@ -70,6 +71,8 @@ export async function discoverCluster(
     ? undefined
     : await foundUnlessRunning(settings, directory, { ...options, wait });
   if (founded !== undefined) return founded;
+  const blocker = settings.restoreFrom ? await cloneBlocker(settings, options.ports) : undefined;
+  if (blocker !== undefined) return waitForOperator(blocker, options);
   warnOfIgnoredRestore(settings, options.log);
   return register(settings, directory, { ...options, wait });
 }
@@ -455,8 +458,14 @@ function offeredStore(response: ClusterInfo): string | undefined {
   return response.kind === "established" ? undefined : survivingLogOf(response.instanceId)?.storeId;
 }
 
+/** Reports a cause that only a restart can remove, until the signal is aborted. */
+export async function waitForOperator(cause: Wait, options: BootstrapOptions): Promise<never> {
+  const wait = waiter(options, 0);
+  for (;;) await wait(cause);
+}
+
 /** Returns a function that pauses between two rounds, and reports the cause from time to time. */
-export function waiter(
+function waiter(
   { log, onWaiting, signal, ports }: BootstrapOptions,
   quietMs = firstLogMs,
 ): (cause: Wait) => Promise<void> {

@@ -7,7 +7,7 @@ import type { Wait } from "../base/waiting.ts";
 import { isLoopback } from "../settings/settings.ts";
 import type { IdentityRecord, IdentityStanding } from "../storage/identity-file.ts";
 import { type ForeignCaller, formingClusterId } from "../transport/handshake.ts";
-import { waiter } from "./discovery.ts";
+import { waitForOperator } from "./discovery.ts";
 import type { BootstrapOptions, BootstrapSettings } from "./ports.ts";
 
 type NewStanding = Extract<IdentityStanding, { readonly kind: "new" }>;
@@ -99,8 +99,3 @@ async function awaitCaller(
 }
 
 const listenSteps = 10;
-
-async function waitForOperator(cause: Wait, options: BootstrapOptions): Promise<never> {
-  const wait = waiter(options, 0);
-  for (;;) await wait(cause);
-}

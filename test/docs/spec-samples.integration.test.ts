@@ -121,7 +121,8 @@ const needsMembers = /\/v1\/cluster\/(members\/|transfer)/;
 test("every request sample succeeds on a store that has what it names", async () => {
   expect(samples.length).toBeGreaterThan(70);
   const cwd = temporaryDirectory();
-  const shared = await startApi();
+  // The first schema starts a process from the sources, which takes seconds on a busy machine.
+  const shared = await startApi({ limits: { requestTimeoutMs: 60_000 } });
   onTestFinished(() => shared.stop());
   await upTo(shared, 5);
 

@@ -42,7 +42,8 @@ describe.each(["a directory", "S3"])("in %s", (kind) => {
     const production = await newSite();
     const productionId = await production.serve({}, released);
     await production.backUp("first");
-    return { restore: { KEYHOLD_RESTORE_FROM: url }, newSite, takeOver, production, productionId };
+    const restore = { KEYHOLD_RESTORE_FROM: url };
+    return { env, restore, newSite, takeOver, production, productionId };
   }
 
   it("production and its clone both keep serving, until an operator chooses", async () => {
@@ -128,6 +129,50 @@ describe.each(["a directory", "S3"])("in %s", (kind) => {
       await next.untilReplacedBy(productionId);
     },
   );
+
+  it("a store that 1.3.0 restored with a spent takeover is not passed over", async () => {
+    const { restore, newSite, takeOver, production, productionId } = await newLocation();
+    const settings = { ...restore, KEYHOLD_TAKE_OVER_FROM: productionId };
+    let storeId: string;
+    for (const value of ["second", "third"]) {
+      await production.node.kill();
+      rmSync(production.node.dataDir, { recursive: true });
+      storeId = await production.serve(settings, released);
+      await production.backUp(value);
+    }
+    await production.serve(settings);
+    await production.backUp("upgraded");
+
+    const next = await newSite();
+    await next.start({ ...restore, KEYHOLD_TAKE_OVER_FROM: storeId });
+    await next.untilWaiting("other_store", `--store ${storeId}`);
+    await takeOver("--store", storeId);
+    await next.node.untilReady();
+    expect(await next.read()).toBe("upgraded");
+    await production.untilReplacedBy((await next.get("/v1/cluster")).storeId);
+  });
+
+  it.each([
+    ["a recovery", "KEYHOLD_RECOVER_STORE", "first"],
+    ["an offline recovery", "", "first"],
+    ["an empty start", "KEYHOLD_ABANDON_STORE", undefined],
+  ])("%s replaces a store that has only run on 1.3.0", async (_, setting, value) => {
+    const { env, production, productionId } = await newLocation();
+    const { dataDir } = production.node;
+    await production.node.kill();
+    if (value === undefined) rmSync(dataDir, { recursive: true });
+    if (setting === "")
+      expect(await keyhold(["recover-cluster", dataDir], { env })).toMatchObject({ status: 0 });
+
+    const owner = await production.serve({
+      ...(setting && { [setting]: productionId }),
+      KEYHOLD_TAKE_OVER_FROM: productionId,
+    });
+    expect(owner).not.toBe(productionId);
+    expect(await production.read()).toBe(value);
+    await production.backUp("next");
+    await expectOwnership(production, { owner });
+  });
 
   it("a restore stops a node of 1.3.0 only if it takes over", async () => {
     const { restore, newSite, production, productionId } = await newLocation();

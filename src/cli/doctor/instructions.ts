@@ -24,6 +24,9 @@ const again = { text: "Run this command again." };
 const listAll = {
   text: "If the cluster has a node that is not listed above, add it to --endpoints and run this command again instead.",
 };
+const checkMounts = {
+  text: "Check that every data directory is mounted. If one only looks empty, mount it, restart its node and run this command again instead.",
+};
 const stopAll = { text: "Stop all nodes, also those that do not respond from here." };
 const moveFences = {
   text: `If applications fence writes to PostgreSQL (keyhold_fences) or Redis, those fail with store_changed until you move the fences to the new store: ${entryPage}#move-the-fences`,
@@ -182,7 +185,11 @@ export function instructionsOf(procedure: Procedure): Instructions {
       return {
         ...harmless,
         title: "Let the waiting nodes finish",
+        loses:
+          "nothing, unless you name a store in KEYHOLD_TAKE_OVER_FROM or KEYHOLD_ABANDON_STORE. The first stops that store, " +
+          "and with either the new cluster can lack its latest writes",
         steps: [
+          checkMounts,
           {
             text: "Give the nodes what they wait for. Empty no data directory: during a recovery, a waiting node may have the only copy.",
           },
@@ -208,6 +215,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
         title: "Recover from quorum loss",
         loses: `the acknowledged writes that did not reach ${sources.join(" or ")}, and ${locks}`,
         steps: [
+          checkMounts,
           stopAll,
           ...emptying(unusable),
           {
@@ -255,6 +263,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
             command: commandLine("snapshot verify", [file]),
           },
           listAll,
+          checkMounts,
           stopAll,
           ...emptying(unusable),
           {
@@ -287,6 +296,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
             text: "Look for any snapshot that `keyhold snapshot verify` accepts. If you have one, restore it with KEYHOLD_RESTORE_FROM instead.",
           },
           listAll,
+          checkMounts,
           stopAll,
           ...emptying(unusable),
           {

@@ -61,7 +61,9 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const repair =
     unreachable.length > 0
       ? "start the unreachable nodes"
-      : "check the peer network and the nodes' logs";
+      : left === 0 && voters === 2 && leaderId !== null
+        ? "add a third voter"
+        : "check the peer network and the nodes' logs";
   return [
     {
       level: !canServe(view) ? "wrong" : left === 0 && voters > 1 ? "warning" : "ok",

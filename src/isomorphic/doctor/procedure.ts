@@ -446,12 +446,17 @@ export function isSilent({ code, subcode = "" }: FailedNode): boolean {
 }
 
 /** Whether a majority of the voters responded and can vote. Voters that are leaving do not count. */
+/**
+ * A membership change also needs a majority of the old voters. The status does not say which voter is
+ * new, so that is certain only with a majority of the old and the new ones together.
+ */
 function hasQuorum({ best, nodes }: Store): boolean {
-  const voters = best.members.filter(({ kind }) => kind === "voter");
-  const voting = voters.filter(({ id }) =>
-    nodes.some(({ status }) => status.nodeId === id && !status.quarantined),
-  );
-  return 2 * voting.length > voters.length;
+  const votes = ({ id }: Member) =>
+    nodes.some(({ status }) => status.nodeId === id && !status.quarantined);
+  return [["voter"], ["voter", "leaving"]].every((kinds) => {
+    const voters = best.members.filter(({ kind }) => kinds.includes(kind));
+    return 2 * voters.filter(votes).length > voters.length;
+  });
 }
 
 type Member = ClusterStatus["members"][number];

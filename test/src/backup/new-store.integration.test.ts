@@ -119,3 +119,19 @@ test.each(["the setting", "the command"])(
     await next.expectServing();
   },
 );
+
+test("a drill with production's name and peers waits, also while that member restarts", async () => {
+  const url = temporaryDirectory();
+  const production = await Site.create({ KEYHOLD_BACKUP_TO: url });
+  await production.serve();
+  await production.backUp("saved");
+  const peers = new URL(/=(.*)\|/.exec(production.member)[1]).host;
+  const drill = await Site.create({ KEYHOLD_RESTORE_FROM: url, KEYHOLD_PEERS: peers });
+  await drill.start();
+  await drill.untilWaiting("cannot_join", "n1 already runs");
+
+  await production.serve();
+  await production.backUp("restarted");
+  await drill.untilWaiting("cannot_join", "n1 already runs");
+  expect((await production.get("/v1/cluster")).members).toHaveLength(1);
+});

@@ -59,6 +59,10 @@ const next = (change = {}) =>
   old({ clusterId: "c-new", storeId: "new", revision: restoredRevision, ...change });
 const leads = { role: "leader", leaderId: "n1" };
 const follows = { leaderId: "n1" };
+const changing = {
+  joint: true,
+  members: [...members, { id: "n0", kind: "leaving", apiUrl: "http://n0" }],
+};
 const replaced = { replacedBy: "new", notReady: [{ reason: "replaced", detail: "" }] };
 
 const down = { code: "unreachable", detail: "ECONNREFUSED" };
@@ -165,7 +169,8 @@ const cases = [
   ["one voter is lost", [old(leads), old(follows), down], { lost: ["n3"] }, kind("replace-a-node", { nodes: ["n3"] })],
   ["a voter that is declared lost responds", serving(old), { lost }, undefined],
   ["a majority runs without a leader", [old(), old(), down], { lost, backups }, kind("restore-contact")],
-  ["a majority of the new voters runs during a membership change", [old({ joint: true, members: [...members, { id: "n0", kind: "leaving", apiUrl: "http://n0" }] }), old(), down], { lost: ["n0", "n3"], backups }, kind("restore-contact")],
+  ["only a majority of the new voters runs during a membership change", [old(changing), old(), down], { backups }, kind("start-nodes", { nodes: ["n3", "n0"], ifLost: kind("quorum-loss") })],
+  ["all new voters run during a membership change", [old(changing), old(), old()], { lost: ["n0"], backups }, kind("restore-contact")],
   ["a majority is silent", [down, down, old()], { backups }, kind("start-nodes", { nodes: ["n1", "n2"], ifLost: kind("quorum-loss") })],
   ["one silent voter of two is declared lost", [down, down, old()], { lost: ["n1"], backups }, kind("start-nodes", { nodes: ["n2"], lost: ["n1", "n2"] })],
   ["one voter is empty, and a silent one would make a quorum", [joining, down, old()], { backups }, kind("start-nodes", { nodes: ["n2"] })],
