@@ -211,7 +211,11 @@ export function clusterShape(
     skippedEntries: status.skippedEntries,
     diverged: status.diverged,
     replacedBy: status.replacedBy,
-    foreignPeers: status.foreignPeers,
+    foreignPeers: status.foreignPeers.map(({ id, clusterId, peerUrl }) => ({
+      id,
+      clusterId,
+      peerUrl,
+    })),
     joint: status.joint,
     members: status.members.map(memberShape),
     removed: status.removed,

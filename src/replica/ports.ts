@@ -99,6 +99,8 @@ export type ForeignPeer = {
   readonly id: NodeId;
   readonly clusterId: string;
   readonly peerUrl: string;
+  /** The member that it meant to call, if it has called. */
+  readonly to?: string;
 };
 
 /**

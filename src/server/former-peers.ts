@@ -4,26 +4,32 @@
  * return. From then on it must not serve, because their clients still have its address.
  */
 import { revisionMargin } from "../backup/first-revision.ts";
+import { noLineage, writeLineage } from "../backup/lineage-file.ts";
 import type { Logger } from "../base/logger.ts";
+import { memberName } from "../base/member-name.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
 import type { KeyholdNode } from "../service/node.ts";
 
-/** Call it repeatedly. The node stays stopped until it restarts. */
-export function yieldToFormerPeers(
+/** Call it repeatedly. It stores the stop, because those peers may be silent at the next start. */
+export async function yieldToFormerPeers(
   service: Pick<KeyholdNode, "status" | "setReplacedBy">,
-  logger: Pick<Logger, "error">,
-): void {
-  const { foreignPeers, members, removed, revision, replacedBy } = service.status();
-  const [caller] = foreignPeers;
+  { dataDir, logger }: { readonly dataDir: string; readonly logger: Pick<Logger, "error"> },
+): Promise<void> {
+  const { nodeId, storeId, foreignPeers, members, removed, revision, replacedBy } =
+    service.status();
+  // A call for another name is a mistyped address.
+  const caller = foreignPeers.find(({ to }) => to && memberName(to) === memberName(nodeId));
   const wasAlwaysAlone = members.length === 1 && removed.length === 0;
   // A restore or a recovery starts above the margin, and the old nodes may well call its result.
   const beganEmpty = revision < revisionMargin;
   if (caller === undefined || replacedBy !== null || !wasAlwaysAlone || !beganEmpty) return;
 
-  service.setReplacedBy(storeIdOf(caller.clusterId));
+  const formerStore = storeIdOf(caller.clusterId);
+  service.setReplacedBy(formerStore);
   logger.error(
     { caller },
-    "this node has founded a store alone, but is a member of the cluster that calls it, so it grants no lock and accepts no write. " +
-      "Empty its data directory, and let it join that cluster. If that cluster is no longer in use, stop its nodes, and restart this one",
+    "this node has founded a store alone, but another cluster calls it as its member, so it grants no lock and accepts no write. " +
+      "See docs/operations/troubleshooting.md#a-store-is-replaced",
   );
+  await writeLineage(dataDir, storeId, { ...noLineage, replacedBy: formerStore });
 }

@@ -97,6 +97,8 @@ export type ForeignCaller = {
   readonly id: NodeId;
   readonly clusterId: string;
   readonly peerUrl: string;
+  /** The member that it meant to call. A response names none. */
+  readonly to?: string;
 };
 
 /**
@@ -110,7 +112,8 @@ export function foreignCallerIn(
   const { clusterId, nodeId: id } = statedIdentity(headers);
   if (clusterId === undefined || peerUrl === undefined || id === undefined || !isNodeId(id))
     return undefined;
-  return { id, clusterId, peerUrl };
+  const to = headers[header.to];
+  return { id, clusterId, peerUrl, ...(typeof to === "string" && isNodeId(to) && { to }) };
 }
 
 export function identityHeaders(identity: Identity): Record<string, string> {

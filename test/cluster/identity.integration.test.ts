@@ -3,8 +3,9 @@
  * lost, and a node that must not participate reports why and exits.
  */
 import { execFileSync, spawnSync } from "node:child_process";
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createClient, type Watch, type WatchItem } from "../../openapi/client/index.ts";
 import { at } from "../../src/base/assert.ts";
@@ -125,16 +126,41 @@ test("a store that a member founded alone while its peers were down stops servin
   await put(cluster.nodes, "kept");
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   rmSync(n1.dataDir, { recursive: true });
-  n1.start(undefined, { KEYHOLD_INITIAL_CLUSTER: `n1=${cluster.peerUrls[0]}|${n1.apiUrl}` });
-  await n1.untilReady();
+  const alone = (id: string) => ({
+    KEYHOLD_NODE_ID: id,
+    KEYHOLD_INITIAL_CLUSTER: `${id}=${cluster.peerUrls[0]}|${n1.apiUrl}`,
+  });
+  const json = { ttlMs: 500, waitMs: 5_000 };
+  const acquire = () =>
+    call(n1.apiUrl, { method: "POST", path: "/v1/locks/l/acquire", json, timeoutMs: 10_000 });
+  const foundAloneAs = async (id: string) => {
+    n1.start(undefined, alone(id));
+    await n1.untilReady();
+    for (const node of [n2, n3]) node.start();
+    expect(await read([n2, n3], "kept")).toBe("kept");
+  };
 
-  for (const node of [n2, n3]) node.start();
-  expect(await read([n2, n3], "kept")).toBe("kept");
+  // A store of another name only has an address that the cluster has by mistake.
+  await foundAloneAs("other");
+  await expect.poll(() => n1.lastOutput).toContain("cluster_mismatch");
+  await delay(2_500);
+  expect(await acquire()).toMatchObject({ status: 200 });
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  rmSync(n1.dataDir, { recursive: true });
+
+  await foundAloneAs("n1");
   const { storeId } = await (await fetch(`${n2.apiUrl}/v1/cluster`)).json();
-  const acquire = { method: "POST", path: "/v1/locks/l/acquire", json: { ttlMs: 500 } };
-  await expect
-    .poll(() => call(n1.apiUrl, { ...acquire, timeoutMs: 10_000 }))
-    .toMatchObject({ status: 503, body: { replacedBy: storeId } });
+  const stopped = { status: 503, body: { replacedBy: storeId } };
+  await expect.poll(acquire).toMatchObject(stopped);
+  await expect.poll(() => existsSync(join(n1.dataDir, "LINEAGE"))).toBe(true);
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
+  n1.start(undefined, alone("n1"));
+  await expect.poll(acquire).toMatchObject(stopped);
+
+  await n1.stop();
+  rmSync(join(n1.dataDir, "LINEAGE"));
+  n1.start(undefined, alone("n1"));
+  await expect.poll(acquire).toMatchObject({ status: 200 });
 });
 
 test("two members with lost disks do not form a new cluster while the third is slow, and it keeps its data", async () => {

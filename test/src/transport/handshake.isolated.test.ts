@@ -62,7 +62,7 @@ describe("handshake", () => {
     await until(() => reports().length === 2);
     expect(reports()).toEqual([
       { id: "n2", clusterId: "other", peerUrl: b.address.peerUrl },
-      { id: "n1", clusterId: "test", peerUrl: "http://a:1" },
+      { id: "n1", clusterId: "test", peerUrl: "http://a:1", to: "n2" },
     ]);
     a.transport.setPeers(new Map());
     pass(10);
