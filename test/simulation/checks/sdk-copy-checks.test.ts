@@ -33,6 +33,8 @@ const facts = [
   fact(5, put("k1", "a", 5)),
   fact(6, put("other", "x", 6)),
   fact(7, { kind: "configDeleted", key: "k1", reason: "deleted" }),
+  fact(8, put("k2", '[{"$ref":"keyhold:k3"}]', 8)),
+  fact(9, put("k3", "1", 9)),
 ];
 const findingsOf = (
   ...states: readonly (readonly [number, Readonly<Record<string, unknown>>, string?])[]
@@ -55,6 +57,10 @@ test("a live copy that misses a change fails", () =>
   expect(findingsOf([7, { "1": "a" }])).toEqual(["at 7 it shows 1=a; there is "]));
 test("a live copy with an extra key fails", () =>
   expect(findingsOf([5, { "1": "a", "2": "b" }])).toHaveLength(1));
+test("a live copy must resolve a reference, once its key exists", () => {
+  expect(findingsOf([8, {}], [9, { "2": [1], "3": 1 }])).toEqual([]);
+  expect(findingsOf([9, { "2": [{ $ref: "keyhold:k3" }], "3": 1 }])).toHaveLength(1);
+});
 test("a live copy that goes back to an older revision fails", () =>
   expect(findingsOf([7, {}], [5, { "1": "a" }])).toEqual(["it shows 5 after 7"]));
 

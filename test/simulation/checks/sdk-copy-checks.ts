@@ -98,13 +98,31 @@ function checkCopy(
     const values = new Map(
       Object.entries(state.value).map(([name, value]) => [name, valueText(value)]),
     );
+    const { resolved, broken } = resolve(stored, prefix);
     const linesOf = (texts: ReadonlyMap<string, string>) =>
       [...texts]
+        .filter(([name]) => !broken.has(name))
         .filter(([name]) => earlier.get(name)?.includes(values.get(name)) !== true)
         .map(([name, text]) => `${name}=${text}`);
-    const [shown, there] = [linesOf(values), linesOf(stored)];
+    const [shown, there] = [linesOf(values), linesOf(resolved)];
     if (shown.sort().join() !== there.sort().join())
       return `at ${revision} it shows ${shown.join()}; there is ${there.join()}`;
   }
   return null;
+}
+
+/** Replaces references to whole keys. A name with a broken one may show any earlier value, or none. */
+function resolve(stored: ReadonlyMap<string, string>, prefix: string) {
+  const broken = new Set<string>();
+  const resolved = new Map(
+    [...stored].map(([name, text]) => [
+      name,
+      text.replaceAll(/{"\$ref":"keyhold:([^"]+)"}/g, (reference, key: string) => {
+        const target = stored.get(key.slice(prefix.length));
+        if (target === undefined) broken.add(name);
+        return target ?? reference;
+      }),
+    ]),
+  );
+  return { resolved, broken };
 }

@@ -85,8 +85,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "api/operations/long-poll.ts",
-        find: 'kind: isShort ? "short" : "full"',
-        replace: 'kind: "short"',
+        find: 'ok({ kind: "untilDone" })',
+        replace: 'ok({ kind: "short", holdMs })',
       },
     ],
   },
