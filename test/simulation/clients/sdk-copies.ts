@@ -67,7 +67,8 @@ export async function listClients(harness: SdkHarness): Promise<void> {
   const { items, storeId, revision: listedAt } = page.value;
   for (const { id: program, state } of items) {
     sdk.listed[state] += 1;
-    if (state !== "current") continue;
+    // A client that moves has several rows, and has a change only if each of them does.
+    if (items.some((row) => row.id === program && row.state !== "current")) continue;
     for (const { prefix, live, storeId: ofCopy = storeId } of liveCopies.get(program) ?? []) {
       const rejected = live.status.rejected.map(({ name }) => name);
       // The program has reached another store since, which may be empty.
