@@ -1,6 +1,6 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { lastVoters } from "../../../src/backup/recover-cluster.ts";
 import { leaveLostStore } from "../../../src/backup/recover-store.ts";
 import { ok } from "../../../src/base/result.ts";
@@ -13,6 +13,10 @@ import { stoppedSurvivor } from "./survivor.ts";
 const storeId = "5f0c2a9e41d7b368";
 const self = { id: "n3", peerUrl: "http://n3:1", apiUrl: "http://n3:2" };
 const config = {
+  peerCertFile: "",
+  apiClientCaFile: "",
+  peerHost: "127.0.0.1",
+  apiHost: "127.0.0.1",
   clusterName: "c",
   dataDir: "/data",
   recoverStore: storeId,
@@ -93,6 +97,26 @@ test("the voters of a log are those of its last membership, also the outgoing on
   expect(
     [4, 5].map((lastIndex) => lastVoters({ base, lastIndex, entries: () => [{ payload }] })),
   ).toEqual([["a"], ["b", "c"]]);
+});
+
+test("a survivor that could not found a cluster on its Node.js fails before its files move", async () => {
+  const { directory, storeId } = await stoppedSurvivor("n3");
+  const before = readIdentity(directory);
+  const real = Object.getOwnPropertyDescriptor(process.versions, "node");
+  Object.defineProperty(process.versions, "node", { value: "22.0.0" });
+  onTestFinished(() => void Object.defineProperty(process.versions, "node", real));
+  const exposed = { peerCertFile: "n3.crt", peerHost: "0.0.0.0" };
+  const settings = {
+    ...config,
+    ...exposed,
+    nodeId: "n3",
+    dataDir: directory,
+    recoverStore: storeId,
+  };
+  await expect(leaveLostStore(settings, undefined, among(["n1", "n2"].map(empty)))).rejects.toThrow(
+    "leaks memory",
+  );
+  expect(readIdentity(directory)).toEqual(before);
 });
 
 /** The data directory of a node that has returned after the recovery, and has set its log aside. */

@@ -282,7 +282,8 @@ test("a directory stands for the newest verified backup of its owner", async () 
   for (const name of ["keyhold-store-earlier", "keyhold-store-lost-from-earlier-r700"])
     writeFileSync(join(directory, name), "");
   await expect(findSnapshot(directory, noS3)).rejects.toThrow("several stores");
-  writeFileSync(join(directory, "keyhold-store-lost-owns-1"), "");
+  for (const mark of ["alone", "owns-1"])
+    writeFileSync(join(directory, `keyhold-store-lost-${mark}`), "");
   expect((await findSnapshot(directory, noS3)).name).toBe(lost);
 });
 
