@@ -198,7 +198,12 @@ export class Kubelet {
       await this.terminate(pod, running.child);
     if (this.isStopped) return;
     sandbox.close();
-    await this.api("DELETE", path, { gracePeriodSeconds: 0, preconditions: { uid } });
+    // If the pod was deleted by force, the StatefulSet may have replaced it by now.
+    await this.api("DELETE", path, { gracePeriodSeconds: 0, preconditions: { uid } }).catch(
+      (error) => {
+        if (!error.message.includes("the UID in the precondition")) throw error;
+      },
+    );
   }
 
   private start(pod: string, command: readonly string[]) {
