@@ -10,8 +10,6 @@ export type Ticks = {
   readonly latest: (timeMs: number) => number;
   /** The first tick after `timeMs`. */
   readonly after: (timeMs: number) => number;
-  /** Says how crontab or Kubernetes would read the expression, if they differ. */
-  readonly warning?: string | undefined;
 };
 
 /** The lowest and highest value of each field, from the seconds to the day of the week. */
@@ -24,11 +22,15 @@ const fieldRanges = [
   [0, 6],
 ] as const;
 
-/** Throws TypeError for an unknown time zone, or an expression that is invalid or never due. */
-export function cronTicks(expression: string, timeZone: string): Ticks {
+/**
+ * Throws TypeError for an unknown time zone, or an expression that is invalid or never due. It also
+ * throws for an ambiguous zone or expression, unless `isRecorded`: the ticks that another scheduler
+ * has left behind are those of Croner's reading.
+ */
+export function cronTicks(expression: string, timeZone: string, isRecorded: boolean): Ticks {
   const invalid = (why: string) =>
     new TypeError(`invalid cron expression ${JSON.stringify(expression)}: ${why}`);
-  checkTimeZone(timeZone);
+  if (!isRecorded) checkTimeZone(timeZone);
   // Croner would take text with a colon as a date.
   if (typeof expression !== "string" || expression.includes(":"))
     throw invalid('it needs five fields, such as "0 3 * * *", or six with seconds first');
@@ -59,6 +61,9 @@ export function cronTicks(expression: string, timeZone: string): Ticks {
     );
   }
 
+  const ambiguity = isRecorded ? undefined : ambiguityOfDays(fields);
+  if (ambiguity !== undefined) throw invalid(ambiguity);
+
   const timeOf = (date: Date | null | undefined): number => {
     if (date === null || date === undefined) throw invalid("no date matches it");
     return date.getTime();
@@ -67,7 +72,6 @@ export function cronTicks(expression: string, timeZone: string): Ticks {
   const ticks: Ticks = {
     latest: (timeMs) => timeOf(cron.previousRuns(1, new Date(secondOf(timeMs) + 1_000))[0]),
     after: (timeMs) => timeOf(cron.nextRun(new Date(secondOf(timeMs)))),
-    warning: warningOfDays(expression, fields),
   };
   ticks.after(0);
   return ticks;
@@ -97,7 +101,7 @@ function inCronerSyntax(field: string, index: number, fields: readonly string[])
 // - Croner: a list whose first item is `*`.
 // - Vixie cron and cronie (`load_entry`): any field that starts with `*`, such as `*/2`.
 // - robfig/cron, which Kubernetes uses (`getRange`): a list with the item `*` or `*/1`.
-function warningOfDays(expression: string, fields: readonly string[]): string | undefined {
+function ambiguityOfDays(fields: readonly string[]): string | undefined {
   const [days = "", month, weekdays = ""] = fields.slice(-3);
   const readers = Object.entries({ crontab: /^\*/, Kubernetes: /(^|,)[*?](\/1)?(,|$)/ })
     .filter(([, wildcard]) => wildcard.test(days) || wildcard.test(weekdays))
@@ -116,14 +120,21 @@ function warningOfDays(expression: string, fields: readonly string[]): string | 
           form(days, `+${weekdays}`),
           form(days.replaceAll(/[*?]/g, "1-31"), weekdays.replaceAll(/[*?]/g, "0-6")),
         ];
-  return `${JSON.stringify(expression)} is due on days that match either of its day fields, but ${readers.join(" and ")} would require both. Write ${both} to require both, or ${either} to keep the current days.`;
+  return `${readers.join(" and ")} would require both day fields to match, and other schedulers only one. Write ${both} to require both, or ${either} for either`;
 }
 
+/**
+ * What `Intl` accepts beyond the IANA database: UTC offsets, names that the database has dropped, and
+ * Java's abbreviations, in which `BST` is Dhaka. The three-letter names of the database are exempt.
+ * `Intl.supportedValuesOf` is no alternative, because it omits `UTC` and links such as `Europe/Kyiv`.
+ */
+const notIana =
+  /^(?![a-z])|^(?!CET|EET|EST|GMT|HST|MET|MST|PRC|ROC|ROK|UCT|UTC|WET)[a-z]{3}$|^SystemV\/|^US\/Pacific-New$|^Canada\/East-Saskatchewan$/i;
+
 function checkTimeZone(timeZone: string): void {
-  // Croner would take an empty name as the host's time zone.
-  if (timeZone === "" || !Cron.validate("* * * * *", { timezone: timeZone }).valid) {
+  if (notIana.test(timeZone) || !Cron.validate("* * * * *", { timezone: timeZone }).valid) {
     throw new TypeError(
-      `unknown time zone ${JSON.stringify(timeZone)}; use an IANA name, such as "Europe/Berlin"`,
+      `unknown time zone ${JSON.stringify(timeZone)}; use an IANA name, such as "Europe/London", "America/New_York" or "UTC", and no abbreviation or offset`,
     );
   }
 }

@@ -16,11 +16,16 @@ export const punctualMs = 60_000;
 const unitsMs: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1_000, ms: 1 };
 const durationPart = /(\d+(?:\.\d*)?|\.\d+)(ms|h|m|s)/g;
 
-/** Throws TypeError for an invalid expression or time zone. */
+/** Throws TypeError for an invalid or ambiguous expression or time zone. */
 export function timetableOf(expression: string, timeZone = "UTC"): Timetable {
+  return parse(expression, timeZone, false);
+}
+
+function parse(expression: string, timeZone: string, isRecorded: boolean): Timetable {
   const cron = String(expression).trim().replaceAll(/\s+/g, " ");
   const [, duration] = /^@every (.+)$/.exec(cron) ?? [];
-  if (duration === undefined) return { ...cronTicks(expression, timeZone), cron, timeZone };
+  if (duration === undefined)
+    return { ...cronTicks(expression, timeZone, isRecorded), cron, timeZone };
 
   let everyMs = 0;
   for (const [, count, unit = ""] of duration.matchAll(durationPart))
@@ -45,7 +50,7 @@ export function periodsOf(everyMs: number): Timetable {
 /** Undefined if the schedule cannot be parsed: a REST client may record any text. */
 export function recordedTimetable({ cron, timeZone }: wire.JobSchedule): Timetable | undefined {
   try {
-    return timetableOf(cron, timeZone);
+    return parse(cron, timeZone, true);
   } catch {
     return undefined;
   }

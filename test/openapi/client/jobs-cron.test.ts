@@ -1,5 +1,6 @@
+import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { timetableOf } from "../../../openapi/client/jobs/timetable.ts";
+import { recordedTimetable, timetableOf } from "../../../openapi/client/jobs/timetable.ts";
 
 /** The ticks after `from`, as UTC days and times. */
 function ticksOf(cron: string, timeZone: string, from: string, count: number): string[] {
@@ -74,6 +75,15 @@ test.each([
   ["@reboot", "UTC", /not supported/],
   ["0 3 * * *", "Berlin", /^unknown time zone "Berlin"/],
   ["0 3 * * *", "", /^unknown time zone ""/],
+  ["0 3 * * *", "BST", /^unknown time zone "BST"; use an IANA name, such as "Europe\/London"/],
+  ["0 3 * * *", "ast", /^unknown time zone "ast"/],
+  ["0 3 * * *", "+01:00", /^unknown time zone "\+01:00".* no abbreviation or offset$/],
+  ["0 3 * * *", "-05", /^unknown time zone/],
+  ["0 3 * * *", "\u221201:00", /^unknown time zone/],
+  ["0 3 * * *", "UTC+1", /^unknown time zone/],
+  ["0 3 * * *", "SystemV/AST4", /^unknown time zone/],
+  ["0 3 * * *", "US/Pacific-New", /^unknown time zone/],
+  ["0 3 * * *", "Canada/East-Saskatchewan", /^unknown time zone/],
 ])("%j in %j is a TypeError that names the cause", (cron, zone, message) => {
   expect(() => timetableOf(cron, zone)).toThrow(TypeError);
   expect(() => timetableOf(cron, zone)).toThrow(message);
@@ -95,9 +105,8 @@ test.each([
   ["0 9 */2 * *", ["01T09:00", "03T09:00"]],
   ["0 9 */1 * */1", ["01T09:00", "02T09:00"]],
   ["0 9 */2 * +1", ["01T09:00", "15T09:00"]],
-])("%s is due at %j, without a warning", (cron, expected) => {
+])("%s is due at %j", (cron, expected) => {
   expect(ticksOf(cron, "UTC", "2027-03-01", expected.length)).toEqual(expected);
-  expect(timetableOf(cron).warning).toBe(undefined);
 });
 
 test.each([
@@ -106,9 +115,65 @@ test.each([
   ["0 9 */2 * 1", "crontab", "0 9 */2 * +1", "0 9 1-31/2 * 1"],
   ["0 9 1 * */2", "crontab", "0 9 1 * +*/2", "0 9 1 * 0-6/2"],
   ["0 9 1,* * 1", "Kubernetes", "0 9 * * 1", "0 9 * * *"],
-])("%s keeps its days, and warns that %s would not", (cron, readers, both, either) => {
-  for (const part of [`but ${readers} would`, `"${both}" to require`, `"${either}" to keep`])
-    expect(timetableOf(cron).warning).toContain(part);
-  expect(ticksOf(cron, "UTC", "2027-03-01", 40)).toEqual(ticksOf(either, "UTC", "2027-03-01", 40));
-  expect([timetableOf(both).warning, timetableOf(either).warning]).toEqual([undefined, undefined]);
+])("%s is rejected, because %s would read it differently", (cron, readers, both, either) => {
+  expect(() => timetableOf(cron)).toThrow(
+    new TypeError(
+      `invalid cron expression "${cron}": ${readers} would require both day fields to match, and other schedulers only one. Write "${both}" to require both, or "${either}" for either`,
+    ),
+  );
+  const days = ticksOf(either, "UTC", "2027-03-01", 40);
+  expect(ticksOf(both, "UTC", "2027-03-01", 40)).not.toEqual(days);
+
+  // A record that has the expression keeps the ticks that its scheduler computed.
+  const recorded = recordedTimetable({ cron, timeZone: "UTC", nextTick: 0 });
+  for (let day = 0; day < 40; day++) {
+    const at = Date.parse("2027-03-01") + day * 86_400_000;
+    expect(recorded.latest(at)).toBe(timetableOf(either).latest(at));
+  }
+});
+
+test("a recorded abbreviation keeps its ticks, and a recorded zone that does not exist has none", () => {
+  const recorded = (timeZone) => recordedTimetable({ cron: "0 9 * * *", timeZone, nextTick: 0 });
+  expect(recorded("BST").after(Date.parse("2027-07-01"))).toBe(Date.parse("2027-07-01T03:00Z"));
+  expect(recorded("Berlin")).toBe(undefined);
+});
+
+test.each([
+  ["UTC", "01T09:00"],
+  ["utc", "01T09:00"],
+  ["Europe/Kyiv", "01T06:00"],
+  ["Europe/Kiev", "01T06:00"],
+  ["Asia/Kolkata", "01T03:30"],
+  ["US/Eastern", "01T13:00"],
+  ["CET", "01T07:00"],
+  ["Etc/GMT-1", "01T08:00"],
+])("09:00 in %s is %s in UTC", (zone, tick) => {
+  expect(ticksOf("0 9 * * *", zone, "2027-07-01", 1)).toEqual([tick]);
+});
+
+const tzdata = "/usr/share/zoneinfo/tzdata.zi";
+
+test.skipIf(!existsSync(tzdata))("a time zone is accepted only if the tz database has it", () => {
+  const names = [...readFileSync(tzdata, "utf8").matchAll(/^(?:Z|L \S+) (\S+)/gm)].map(
+    ([, name]) => name,
+  );
+  const succeeds = (call: () => unknown) => {
+    try {
+      call();
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  const letters = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
+  // All of Java's abbreviations end in T.
+  const abbreviations = letters.flatMap((first) => letters.map((second) => `${first}${second}T`));
+  // The host's database may be newer than that of Node.js.
+  const known = [...new Set([...names, ...abbreviations])].filter((timeZone) =>
+    succeeds(() => new Intl.DateTimeFormat("en", { timeZone })),
+  );
+  expect(known).toEqual(expect.arrayContaining(["BST", "Europe/Kyiv", "ROK"]));
+  expect(known.filter((zone) => succeeds(() => timetableOf("0 9 * * *", zone)))).toEqual(
+    known.filter((zone) => names.includes(zone)),
+  );
 });

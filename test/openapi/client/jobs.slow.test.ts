@@ -791,7 +791,6 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     ["0 9-17 * * *", "19:00", [1, 1]],
     ["0 9-17 * * *", "08:58", [1, 1]],
     ["@every 1h", "17:30", [0, 0]],
-    ["0 9 */1 * 1-5", "09:00", [1, 1]],
   ])("for %s at %s warns %j times when it runs and when it skips", async (cron, time, counts) => {
     const { replicas, name } = setUp(time);
     const call = async () => {
