@@ -41,7 +41,20 @@ export type ClaimError =
   /** The table `keyhold_fences` is not on the search path. `detail` has the SQL that creates it. */
   | { readonly code: "table_missing"; readonly detail: string };
 
-export type Claimant = Fencing & Pick<FencedHold, "name" | "fence" | "ttlMs">;
+/** Options of `claimFence`. */
+export type ClaimOptions = {
+  /**
+   * The time limit of each statement after the claim. A stricter `statement_timeout` stays, and a
+   * pause between two statements is still limited to the TTL. If the holder is paused, crashes or
+   * loses its lock during a statement, the next holder's claim can wait this long. Default: the
+   * hold's TTL.
+   */
+  readonly statementTimeoutMs?: number;
+};
+
+export type Claimant = Fencing &
+  Pick<FencedHold, "name" | "fence" | "ttlMs"> &
+  Required<ClaimOptions>;
 
 type FenceRow = Readonly<Record<"name" | "store" | "fence" | "id", string>>;
 
@@ -49,7 +62,7 @@ const createTable =
   "CREATE TABLE keyhold_fences (name text PRIMARY KEY, store_id text NOT NULL, fence bigint NOT NULL, claimed_at timestamptz NOT NULL)";
 
 /** Throws TypeError for a hold that a "highest fence wins" check cannot protect. */
-export function claimantOf(hold: FencedHold): Claimant {
+export function claimantOf(hold: FencedHold, options?: ClaimOptions): Claimant {
   const isComplete =
     typeof hold?.name === "string" &&
     typeof hold.storeId === "string" &&
@@ -57,7 +70,9 @@ export function claimantOf(hold: FencedHold): Claimant {
   if (!isComplete) throw new TypeError("expected a hold, with a name, fence, storeId and ttlMs");
   const fencing = fencingOf(hold);
   if (fencing.objection !== undefined) throw new TypeError(fencing.objection);
-  return { ...fencing, name: hold.name, fence: hold.fence, ttlMs: hold.ttlMs };
+  const { name, fence, ttlMs } = hold;
+  const statementTimeoutMs = options?.statementTimeoutMs ?? ttlMs;
+  return { ...fencing, name, fence, ttlMs, statementTimeoutMs };
 }
 
 /**
@@ -81,6 +96,7 @@ export function claimantOf(hold: FencedHold): Claimant {
 export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<string, ClaimError>> {
   const fences = JSON.stringify(Object.fromEntries(hold.fences));
   const ttl = `${hold.ttlMs}ms`;
+  const statementTimeout = `${hold.statementTimeoutMs}ms`;
   const send = (queuedMax: string) => sql`
     INSERT INTO keyhold_fences AS seen (name, store_id, fence, claimed_at)
     SELECT key, ${hold.storeId}::text, value::bigint, now()
@@ -97,8 +113,8 @@ export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<string,
     ON CONFLICT (name) DO UPDATE SET claimed_at = now(), fence = CASE
       WHEN seen.store_id = excluded.store_id THEN greatest(seen.fence, excluded.fence) ELSE seen.fence END
     RETURNING name, store_id AS store, fence::text, txid_current()::text AS id,
-      CASE WHEN nullif(current_setting('statement_timeout'), '0')::interval <= ${ttl}::text::interval THEN NULL
-        ELSE set_config('statement_timeout', ${ttl}::text, true) END AS timeout`;
+      CASE WHEN nullif(current_setting('statement_timeout'), '0')::interval <= ${statementTimeout}::text::interval THEN NULL
+        ELSE set_config('statement_timeout', ${statementTimeout}::text, true) END AS timeout`;
   let rows = rowsOf(await send(`${hold.ttlMs / 10}ms`));
   // The transaction has the advisory lock now, so it cannot queue again.
   if (rows.length === 0) rows = rowsOf(await send("1 year"));

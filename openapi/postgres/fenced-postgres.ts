@@ -26,6 +26,7 @@ import {
 import {
   type Claimant,
   type ClaimError,
+  type ClaimOptions,
   claim,
   claimantOf,
   type FencedHold,
@@ -42,7 +43,7 @@ import {
 import { fail, scopedClient } from "./scoped-client.ts";
 import { endedByWork, failedTransaction, hadEnded, Statements } from "./statements.ts";
 
-export type { ClaimError, FencedHold, SqlTag };
+export type { ClaimError, ClaimOptions, FencedHold, SqlTag };
 
 /** The part of a `pg` client that is used. */
 export type PostgresClient = {
@@ -87,7 +88,7 @@ export type FencedTransactionError =
   | { readonly code: "outcome_unknown"; readonly detail: string; readonly cause: unknown };
 
 /** Options of `transaction`. */
-export type FencedTransactionOptions = {
+export type FencedTransactionOptions = ClaimOptions & {
   /** Default: the database's `default_transaction_isolation`. */
   readonly isolation?: "read committed" | "repeatable read" | "serializable";
 };
@@ -108,8 +109,9 @@ export type FencedPostgres<Client> = {
    * If the connection or the hold is lost, the call fails with `postgres_failed`. After a lost hold,
    * it does not wait for `work`. It rejects with a TypeError for a shared lock.
    *
-   * No statement, and no pause between two statements, may take longer than the hold's TTL. Once
-   * `work` has settled, the call closes a connection that does not respond for two TTLs.
+   * No statement, and no pause between two statements, may take longer than the hold's TTL, unless
+   * `statementTimeoutMs` gives statements another limit. Once `work` has settled, the call closes a
+   * connection that does not respond for that limit plus one TTL.
    *
    * @example
    * ```ts
@@ -129,10 +131,21 @@ const isolationLevels = ["read committed", "repeatable read", "serializable"];
 const isolationLevel = kind(`one of: ${isolationLevels.join(", ")}`, (given) =>
   isolationLevels.includes(given as string),
 );
+/** PostgreSQL's timeouts are 32-bit integers, and 0 would turn them off. */
+const timeoutMsMax = 2 ** 31 - 1;
+const statementTimeoutMs = kind(
+  `an integer from 1 to ${timeoutMsMax}`,
+  (given) => Number.isInteger(given) && Number(given) >= 1 && Number(given) <= timeoutMsMax,
+);
+const claimParameters = {
+  hold: anything,
+  transaction: anything,
+  options: object({ statementTimeoutMs }),
+};
 const transactionParameters = {
   hold: anything,
   work: required(callback),
-  options: object({ isolation: isolationLevel }),
+  options: object({ isolation: isolationLevel, statementTimeoutMs }),
 };
 
 /**
@@ -154,7 +167,7 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
     throw new TypeError("fencedPostgres needs a pg Pool. For a single client, use claimFence.");
   return {
     async transaction(hold, work, options) {
-      const claimant = claimantOf(hold);
+      const claimant = claimantOf(hold, options);
       checkArguments("fencedPostgres.transaction", transactionParameters, hold, work, options);
       const connected = await pool.connect().then(ok, notCommitted);
       if (!connected.ok) return connected;
@@ -180,8 +193,9 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
  * It rejects on every failure, so that the transaction rolls back: with a `KeyholdError` whose
  * cause is a `ClaimError`, with a TypeError for a shared lock or outside a transaction, or with the
  * driver's own error. Afterwards no statement, and no pause between two statements, may take longer
- * than the hold's TTL. It cannot end your transaction if the hold is lost later, so call it again
- * between the steps of long work.
+ * than the hold's TTL, unless `statementTimeoutMs` gives statements another limit. It cannot end your
+ * transaction if the hold is lost later, so call it again, with the same options, between the steps
+ * of long work.
  *
  * @example
  * ```ts
@@ -197,8 +211,13 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
  * }
  * ```
  */
-export async function claimFence(hold: FencedHold, transaction: OpenTransaction): Promise<void> {
-  const claimant = claimantOf(hold);
+export async function claimFence(
+  hold: FencedHold,
+  transaction: OpenTransaction,
+  options?: ClaimOptions,
+): Promise<void> {
+  const claimant = claimantOf(hold, options);
+  checkArguments("claimFence", claimParameters, hold, transaction, options);
   const sql = tagOf(transaction);
   try {
     // Outside a transaction, a claim would succeed and protect nothing. This statement fails there,
@@ -375,18 +394,19 @@ class Session<Client extends PostgresPoolClient> {
 
   /**
    * No timeout of PostgreSQL covers an open cursor or a silent network, and the lock is renewed for as
-   * long as this call lasts. The second TTL lets PostgreSQL report a slow statement first.
+   * long as this call lasts. The added TTL lets PostgreSQL report a slow statement first.
    */
   #checkWait(): void {
     const { hasStream } = this.#statements;
-    const limitMs = this.#thrown && hasStream ? streamCloseMs : 2 * this.#hold.ttlMs;
+    const { statementTimeoutMs, ttlMs } = this.#hold;
+    const limitMs = this.#thrown && hasStream ? streamCloseMs : statementTimeoutMs + ttlMs;
     this.#waitedMs += checkIntervalMs;
     if (this.#waitedMs <= limitMs) return;
 
     const cause = new Error(
       hasStream
         ? `A cursor or a stream was still open ${limitMs} ms after the function had returned. Close it inside the function.`
-        : `PostgreSQL did not respond within ${limitMs} ms, which is twice the hold's TTL.`,
+        : `PostgreSQL did not respond within ${limitMs} ms, which is a statement's time limit plus the hold's TTL.`,
     );
     this.#close(cause);
     if (this.#phase === "committing") this.#giveUp(commitFailure(cause, false));
@@ -409,17 +429,21 @@ class Session<Client extends PostgresPoolClient> {
       : unknown(`${endedByWork} Some of its writes may have been committed.`, ending.error);
   }
 
-  /** Adds the TTL to the message of a timeout. Callers rely on the error's class and fields. */
+  /** Adds the limit to the message of a timeout. Callers rely on the error's class and fields. */
   #explained(error: unknown): unknown {
-    const { ttlMs } = this.#hold;
+    const { statementTimeoutMs, ttlMs } = this.#hold;
     const state = sqlStateOf(error);
     // A stricter timeout and a cancellation have the same code.
     const isTimeout =
       state === idleTimeout ||
-      (state === cancelled && performance.now() - this.#claimedAtMs >= ttlMs);
+      (state === cancelled && performance.now() - this.#claimedAtMs >= statementTimeoutMs);
     if (!isTimeout) return error;
     const { message, stack } = error as Error;
-    const longer = `${message}. In a fenced transaction, no statement or pause may outlast the hold's TTL of ${ttlMs} ms. Raise ttlMs for longer work.`;
+    const rule =
+      state === idleTimeout
+        ? `no pause between statements may outlast the hold's TTL of ${ttlMs} ms. Raise ttlMs`
+        : `no statement may outlast ${statementTimeoutMs} ms. Raise statementTimeoutMs, which defaults to the hold's TTL,`;
+    const longer = `${message}. In a fenced transaction, ${rule} for longer work.`;
     return Object.assign(error as Error, {
       message: longer,
       stack: stack?.replace(message, () => longer),

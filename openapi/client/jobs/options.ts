@@ -53,8 +53,8 @@ export type JobOptions = {
    */
   readonly graceMs?: number;
   /**
-   * How long a crashed runner keeps the lock, from 500 to 86,400,000. It also limits each statement
-   * of a fenced PostgreSQL transaction. Default: 15,000.
+   * How long a crashed runner keeps the lock, from 500 to 86,400,000. It is also the default of a
+   * fenced PostgreSQL transaction's `statementTimeoutMs`. Default: 15,000.
    */
   readonly ttlMs?: number;
   /** Names the runner in the job's record. Default: the host name and process ID. */

@@ -310,7 +310,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(shown.rows).toEqual([{ tcp_user_timeout: after }]);
   });
 
-  test("names the TTL in a timeout, which covers a deferred trigger only if that is made immediate", async () => {
+  test("names the limit in a timeout, which covers a deferred trigger only if that is made immediate", async () => {
     const { db, admin } = await setUp();
     await admin.query(`
       CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(1.2); RETURN NEW; END';
@@ -321,7 +321,10 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
       db.transaction(hold, (tx) =>
         pay("b")(tx).then(() => tx.query("SET CONSTRAINTS ALL IMMEDIATE")),
       ),
-    ).rejects.toMatchObject({ code: "57014", message: expect.stringContaining("TTL of 1000 ms") });
+    ).rejects.toMatchObject({
+      code: "57014",
+      message: expect.stringContaining("outlast 1000 ms. Raise statementTimeoutMs"),
+    });
     await expect(
       db.transaction(holdOf(1), (tx) =>
         tx.query("SET LOCAL statement_timeout = 50; SELECT pg_sleep(9)"),
@@ -333,7 +336,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     const { db, payments } = await setUp();
     await expect(
       db.transaction(holdOf(1), pay("a"), { isolationLevel: "serializable" }),
-    ).rejects.toThrow('"isolationLevel". It supports isolation.');
+    ).rejects.toThrow('"isolationLevel". It supports isolation, statementTimeoutMs.');
     expect(await payments()).toEqual([]);
   });
 
