@@ -1,3 +1,4 @@
+import { maskedUrlsIn } from "../../../openapi/client/base/masked-url.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   type JobSchedule,
@@ -92,7 +93,7 @@ async function finishJob(
       name,
       fence: toFence(fence),
       outcome,
-      error: error === undefined ? null : jobErrorOf(error),
+      error: error === undefined ? null : jobErrorOf(maskedUrlsIn(error)),
     },
     writeOptionsOf(exchange),
     context,

@@ -1,4 +1,6 @@
 /** Describes for the log what a job threw or returned. */
+import { maskedUrlsIn } from "../base/masked-url.ts";
+import { oneLine } from "../base/one-line.ts";
 import { describeFailure } from "../result.ts";
 import type { JobError } from "./options.ts";
 
@@ -8,9 +10,14 @@ const errorsMax = 10;
  * The error's sentence, followed by the stack of what the job threw and the stacks of its causes.
  * Other properties are left out, because an HTTP client's error has the request's credentials.
  */
-export function logTextOf({ code, detail, cause }: JobError): string {
+export function logTextOf(error: JobError): string {
+  // Indented and escaped, so that no message looks like a log entry of its own or controls a terminal.
+  return maskedUrlsIn(partsOf(error).join("\n")).split("\n").map(oneLine).join("\n  ");
+}
+
+function partsOf({ code, detail, cause }: JobError): readonly string[] {
   // With other codes, the cause is a failed request to the cluster, which `detail` describes.
-  if (code !== "job_failed" && code !== "job_interrupted") return detail;
+  if (code !== "job_failed" && code !== "job_interrupted") return [detail];
   const parts = [detail];
   // The loop also visits the errors that it adds, each once.
   const errors = new Set([cause]);
@@ -23,11 +30,11 @@ export function logTextOf({ code, detail, cause }: JobError): string {
       // A stack lacks a message that was set later, and in Firefox and Safari any message.
       const isNamed = error === cause || stack.includes(summary);
       parts.push(label + (isNamed ? stack : `${summary}\n${stack}`));
-    } else if (!parts.some((part) => part.includes(summary))) parts.push(label + summary);
+    } else if (!parts.some((part) => maskedUrlsIn(part).includes(maskedUrlsIn(summary))))
+      parts.push(label + summary);
     // Node.js reports a host with several addresses as an AggregateError without a message.
     for (const next of [inner, ...(Array.isArray(several) ? several : [])])
       if (next !== undefined && errors.size < errorsMax) errors.add(next);
   }
-  // Indented, so that no line of a message looks like a log entry of its own.
-  return parts.join("\n").replaceAll("\n", "\n  ");
+  return parts;
 }

@@ -46,6 +46,16 @@ test.each([
     Object.assign(new Error("boom"), { config: { headers: { authorization: "secret" } } }),
     ["Error: boom"],
   ],
+  [
+    "a cause with a URL's credentials",
+    new Error("boom", { cause: new Error("no route to redis://:secret@cache") }),
+    ["Error: boom", "Caused by: Error: no route to redis://***@cache"],
+  ],
+  [
+    "a message with control characters",
+    new Error("boom\x1b[2J\rok\x9b\x7f"),
+    ["Error: boom\\u001b[2J\\u000dok\\u009b\\u007f"],
+  ],
   ["a message of two lines", new Error("boom\nforged"), ["Error: boom", "forged"]],
 ])("the log of %s has each message once, indented", (_, cause, lines) => {
   expect(withoutFrames(textOf(cause)).join("\n").split("\n  ")).toEqual([
@@ -64,4 +74,11 @@ test("a run that failed in a shutdown has a stack, and a failed request to the c
     "job-failure-text.isolated.test.ts",
   );
   expect(textOf(new Error("boom"), "unreachable")).toBe("j failed: boom");
+});
+
+test("the log of an error without a stack is also masked and escaped", () => {
+  const detail = "j was blocked: https://a:b@c\r\nforged";
+  expect(logTextOf({ code: "job_blocked", detail, job: "j", tick: 1 })).toBe(
+    "j was blocked: https://***@c\\u000d\n  forged",
+  );
 });

@@ -102,6 +102,15 @@ export function describeJobs(api: () => TestApi): void {
     expect((await get("jobs/long")).body["runs"]).toMatchObject([{ error: `x${"é".repeat(255)}` }]);
   });
 
+  test("a stored error has no credentials, even if it is cut inside them", async () => {
+    const { fence } = (await start("masked", 1)).body;
+    const error = `postgres://app:one@db/shop, https://app:${"two".repeat(200)}@api/x`;
+    await post("jobs/masked/finish", { fence, outcome: "failed", error });
+    expect((await get("jobs/masked")).body["runs"]).toMatchObject([
+      { error: "postgres://***@db/shop, https://***@api/x" },
+    ]);
+  });
+
   test("a job may have the name of an action", async () => {
     expect((await put("named/start", daily)).body["name"]).toBe("named/start");
     expect((await get("jobs/named/start")).body["schedule"]).toEqual(daily);
