@@ -17,6 +17,7 @@ client.jobs.schedule(
   "reports/summary",
   {
     cron: "* * * * * *",
+    rerun: true,
     timeLimitMs: 30_000,
     ttlMs: 5_000,
     owner,

@@ -18,7 +18,7 @@ export type PastRun = {
 
 function pastRun(name: string, tick: number, owner: string, error?: string): PastRun {
   const run = async ({ jobs }: KeyholdClient) => {
-    const result = await jobs.run(name, { tick, owner }, () => {
+    const result = await jobs.run(name, { tick, owner, rerun: false }, () => {
       if (error !== undefined) throw new Error(error);
     });
     if (!result.ok && result.error.code !== "job_failed") throw new Error(result.error.detail);
@@ -47,7 +47,7 @@ export const pastRuns: readonly PastRun[] = [
 /** Starts the jobs' schedulers, so that a retry succeeds. Resolves when both schedules are stored. */
 export async function scheduleJobs({ jobs }: KeyholdClient, signal: AbortSignal): Promise<void> {
   for (const { name, cron } of [reminders, ledger]) {
-    const options = { cron, owner: "billing-1", signal, onError: () => {} };
+    const options = { cron, rerun: false, owner: "billing-1", signal, onError: () => {} };
     jobs.schedule(name, options, () => delay(2_000));
     for (;;) {
       const job = await jobs.get(name);

@@ -49,7 +49,9 @@ describe.skipIf(!hasBrowser)("the first screen and the shell", () => {
     const request = unwrap(await carol.config.requests.propose(changes, { comment: hostile }));
     await carol.close();
     unwrap(await admin.config.rollouts.start("shop/flag", true, { steps: [{ percent: 5 }] }));
-    await admin.jobs.run("nightly", { tick: 1 }, () => Promise.reject(new Error("disk full")));
+    await admin.jobs.run("nightly", { tick: 1, rerun: true }, () =>
+      Promise.reject(new Error("disk full")),
+    );
     await see(region(page, "To review"), hostile);
     await see(region(page, "Running rollouts"), "5% of clients");
     await see(region(page, "Failing jobs"), "disk full");

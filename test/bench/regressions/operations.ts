@@ -19,7 +19,8 @@ const basic = {
   "delete-prefix": ({ config }, name) => config.deletePrefix(name),
   lock: ({ locks }, name) => locks.using(name, waiting, () => undefined),
   set: ({ locks }, name) => locks.using([`${name}/a`, `${name}/b`], waiting, () => undefined),
-  job: ({ jobs }, name) => jobs.run(`${name}/job`, { ttlMs: 15_000, tick: 1 }, () => undefined),
+  job: ({ jobs }, name) =>
+    jobs.run(`${name}/job`, { ttlMs: 15_000, tick: 1, rerun: true }, () => undefined),
 
   /** Opens a live config, and waits until it shows a change. */
   async live({ config }, name, number) {

@@ -58,8 +58,14 @@ test.each(
     [(c) => c.watch({ prefix: "a", from: 7 }), 'from is 7: it must be "snapshot", "now" or'],
     [(c) => c.cluster.transfer("n2"), "options is a string: it must be an object such as { to"],
     [(c) => c.elections.lead("e", { ttlMs }), "work is missing: it must be a function"],
-    [(c) => c.jobs.schedule("j", { cron: "@daily", timezone: "UTC" }, work), 'option "timezone"'],
-    [(c) => c.jobs.run("j", { tick: 1, tz: "UTC" }, work), '"tz". It supports cron, timeZone,'],
+    [
+      (c) => c.jobs.schedule("j", { cron: "@daily", rerun: true, timezone: "UTC" }, work),
+      'option "timezone"',
+    ],
+    [
+      (c) => c.jobs.run("j", { tick: 1, rerun: true, tz: "UTC" }, work),
+      '"tz". It supports cron, timeZone,',
+    ],
     [(c) => c.jobs.run("j", { tick: 1, rerun: null }, work), "options.rerun is null"],
     [(c) => c.config.update("k", 5), "compute is 5: it must be a function"],
     [(c) => c.config.transact([{ key: "k", value: 1 }]), "transaction is an array"],

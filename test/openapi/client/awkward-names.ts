@@ -98,7 +98,7 @@ export async function expectExactName(
   await must(locks.break(name));
   expect((await must(direct.locks.list())).items).toEqual([]);
 
-  await client.jobs.run(name, { tick: 1 }, () => ({ ok: false }));
+  await client.jobs.run(name, { tick: 1, rerun: true }, () => ({ ok: false }));
   await must(client.jobs.retry(name));
   expect(await must(client.jobs.get(name))).toMatchObject({ name, runs: [{ outcome: "failed" }] });
   await must(client.jobs.remove(name));

@@ -126,7 +126,9 @@ describe("on a real node", () => {
 
   test("a job that is aborted while it cannot start names the failure", async () => {
     const { client, signal } = connect(/\/start$/);
-    expect((await client.jobs.run("job", { tick: 1, signal }, () => {})).error).toMatchObject({
+    expect(
+      (await client.jobs.run("job", { tick: 1, signal, rerun: true }, () => {})).error,
+    ).toMatchObject({
       code: "aborted",
       detail: expect.stringMatching(/last error: .*ECONNREFUSED$/),
     });

@@ -104,7 +104,7 @@ describe("the last failure is named by", () => {
       (client, signal) => client.locks.acquireAll(["x", "y"], { ...terms, signal }),
     ],
     ["a candidate", (client, signal) => client.elections.lead("x", { ...terms, signal }, () => {})],
-    ["a job", (client, signal) => client.jobs.run("x", { tick: 1, signal }, () => {})],
+    ["a job", (client, signal) => client.jobs.run("x", { tick: 1, signal, rerun: true }, () => {})],
     [
       "a member",
       (client, signal) => client.groups.join("x", { ...terms, member: "m", signal }, () => {}),

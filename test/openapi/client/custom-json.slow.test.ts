@@ -117,7 +117,8 @@ describe.each([
     expect([json.stringify(entry.value), entry.version]).toEqual([text, 1]);
 
     let runs = 0;
-    for (const _ of [1, 2]) await must(jobs.run(`${name}/job`, { tick: 1 }, () => void runs++));
+    for (const _ of [1, 2])
+      await must(jobs.run(`${name}/job`, { tick: 1, rerun: true }, () => void runs++));
     expect(runs).toBe(1);
   });
 

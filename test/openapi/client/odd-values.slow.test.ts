@@ -66,7 +66,7 @@ test.each([
 ])("a schedule with %s runs", async (_, options) => {
   const url = String(connect.endpoints()[0]);
   const replicas = new Replicas("2021-03-01T11:59:59Z", { url, name: setUp().name });
-  await replicas.start("ada", options);
+  await replicas.start("ada", { ...options, rerun: true });
   await replicas.pass(1_000);
   expect([...replicas.starts, ...replicas.reported()]).toEqual(["ada 01T12:00"]);
 });

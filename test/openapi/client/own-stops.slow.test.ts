@@ -14,7 +14,7 @@ function setUp() {
   const name = `own${++count}`;
   const admin = connect();
   const url = String(connect.endpoints()[0]);
-  const replicas = new Replicas("2021-03-01T11:59:59Z", { url, name });
+  const replicas = new Replicas("2021-03-01T11:59:59Z", { url, name, rerun: true });
   const outcomes = async (job = name) =>
     (await must(admin.jobs.get(job))).runs.map(({ outcome }) => outcome);
   const held = async () => (await must(admin.locks.list({ prefix: `${name}/` }))).items;
@@ -38,8 +38,9 @@ const runners = Object.entries<Runner>({
   "using with a set": (c, name, work) => c.locks.using([name, `${name}2`], { ttlMs }, work),
   lead: (c, name, work) => c.elections.lead(name, { ttlMs }, work),
   join: (c, name, work) => c.groups.join(name, { ttlMs, member: "m" }, work),
-  "jobs.run": (c, name, work) => c.jobs.run(name, { ttlMs, tick: 1 }, work),
-  "jobs.run with a signal": (c, name, work) => c.jobs.run(name, { ttlMs, tick: 1, signal }, work),
+  "jobs.run": (c, name, work) => c.jobs.run(name, { ttlMs, tick: 1, rerun: true }, work),
+  "jobs.run with a signal": (c, name, work) =>
+    c.jobs.run(name, { ttlMs, tick: 1, signal, rerun: true }, work),
   "a guarded update": (c, name, work) =>
     c.locks.using(name, { ttlMs }, (guard) =>
       c.config.update(name, () => work(guard).then(() => 1), { guard }),
@@ -134,7 +135,7 @@ test.each(calls)("two jobs that both await %s of everything both succeed", async
   const { open, opened } = gate();
   const names = [`${name}/a`, `${name}/b`];
   const schedules = names.map((job) =>
-    client.jobs.schedule(job, { cron: "@hourly" }, async (): Promise<void> => {
+    client.jobs.schedule(job, { cron: "@hourly", rerun: true }, async (): Promise<void> => {
       await opened;
       await (call === "stop"
         ? Promise.all(schedules.map(({ stop }) => stop()))
@@ -151,9 +152,9 @@ test.each(calls)("a job that awaits %s waits for another schedule's run", async 
   const { name, replicas, outcomes } = setUp();
   const { client } = replicas.connect();
   const [first, second] = [gate(), gate()];
-  const other = client.jobs.schedule(name, { cron: "@hourly" }, () => second.opened);
+  const other = client.jobs.schedule(name, { cron: "@hourly", rerun: true }, () => second.opened);
   let seen: Promise<string[]> | undefined;
-  client.jobs.schedule(`${name}/a`, { cron: "@hourly" }, async () => {
+  client.jobs.schedule(`${name}/a`, { cron: "@hourly", rerun: true }, async () => {
     await first.opened;
     await (call === "stop" ? other.stop() : client.shutdown());
     seen = outcomes();
@@ -170,7 +171,7 @@ test.each(calls)("a job that awaits %s waits for another schedule's run", async 
 test("a job that awaits shutdown succeeds although other work outlasts it, and the client closes", async () => {
   const { name, replicas, outcomes, held } = setUp();
   const { client } = replicas.connect();
-  void client.jobs.run(name, { tick: 1 }, async () => {
+  void client.jobs.run(name, { tick: 1, rerun: true }, async () => {
     void client.elections.lead(
       `${name}/a`,
       { ttlMs },
@@ -188,7 +189,7 @@ test("a function under a lock that awaits shutdown leaves a job all of its time"
   const { name, replicas, outcomes } = setUp();
   const { client } = replicas.connect();
   const { open, opened } = gate();
-  void client.jobs.run(name, { ttlMs, tick: 1 }, () => opened);
+  void client.jobs.run(name, { ttlMs, tick: 1, rerun: true }, () => opened);
   await replicas.pass(10);
   let atExit: Promise<string[]> | undefined;
   void client.locks.using(`${name}/a`, { ttlMs }, async () => {

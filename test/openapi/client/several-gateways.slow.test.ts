@@ -39,6 +39,6 @@ test("a renewal is retried", async () => {
 
 test("a job's end is recorded", async () => {
   const { client } = missing("/finish");
-  await must(client.jobs.run("job", { ttlMs: 60_000, tick: 1 }, () => {}));
+  await must(client.jobs.run("job", { ttlMs: 60_000, tick: 1, rerun: true }, () => {}));
   expect((await must(client.jobs.get("job"))).runs).toMatchObject([{ outcome: "succeeded" }]);
 });

@@ -138,7 +138,7 @@ test("a schedule reads its job only when that has changed", async () => {
     delayMs !== 10_000 ? clock.setTimer(delayMs, run) : clock.setTimer(5, () => run(clockChecks++));
   const other = connect();
   const cron = "0 0 1 1 *";
-  await other.jobs.run("yearly", { cron }, () => Promise.reject(new Error("first")));
+  await other.jobs.run("yearly", { cron, rerun: true }, () => Promise.reject(new Error("first")));
   const call =
     ({ operation, name }) =>
     () =>
@@ -150,7 +150,11 @@ test("a schedule reads its job only when that has changed", async () => {
     hooks: { call },
   };
   const { client } = await behindGateway(undefined, options);
-  client.jobs.schedule("yearly", { cron }, (_, { attempt }) => void attempts.push(attempt));
+  client.jobs.schedule(
+    "yearly",
+    { cron, rerun: true },
+    (_, { attempt }) => void attempts.push(attempt),
+  );
   await expect.poll(() => clockChecks).toBeGreaterThan(20);
   expect(reads.length).toBeLessThanOrEqual(2);
   await must(other.jobs.retry("yearly"));
@@ -163,7 +167,11 @@ test("a waiting jobs.run reads its job only when that has changed", async () => 
   const setTimer = (delayMs, run) =>
     delayMs !== 10_000 ? clock.setTimer(delayMs, run) : clock.setTimer(5, () => run(clockChecks++));
   const finish = await new Promise((started) => {
-    void connect().jobs.run("awaited", { ...hour, tick: 1 }, () => new Promise(started));
+    void connect().jobs.run(
+      "awaited",
+      { ...hour, tick: 1, rerun: true },
+      () => new Promise(started),
+    );
   });
   const { client } = await behindGateway(undefined, {
     callsOver: "socket",
@@ -176,7 +184,7 @@ test("a waiting jobs.run reads its job only when that has changed", async () => 
           operation === "getJob" && reads++,
     },
   });
-  const waiting = client.jobs.run("awaited", { tick: 1, waitMs: 3_600_000 }, () => {});
+  const waiting = client.jobs.run("awaited", { tick: 1, waitMs: 3_600_000, rerun: true }, () => {});
   await expect.poll(() => clockChecks).toBeGreaterThan(20);
   expect(reads).toBeLessThanOrEqual(2);
   finish();

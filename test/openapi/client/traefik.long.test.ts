@@ -64,7 +64,7 @@ test.skipIf(lacks("traefik")).each(["socket", "rest"])(
       client.locks.using(lock, long, () => "held"),
       client.jobs.run(
         job,
-        { ttlMs: 60_000, tick: 1 },
+        { ttlMs: 60_000, tick: 1, rerun: true },
         () =>
           new Promise((resolve) => {
             finishJob = resolve;
@@ -85,7 +85,7 @@ test.skipIf(lacks("traefik")).each(["socket", "rest"])(
     for (const hold of holds) await must(hold.release());
 
     expect(await results).toMatchObject([{ value: "led" }, { value: "held" }, { ok: true }]);
-    const again = await direct.jobs.run(job, { ttlMs: 60_000, tick: 1 }, () =>
+    const again = await direct.jobs.run(job, { ttlMs: 60_000, tick: 1, rerun: true }, () =>
       expect.unreachable(),
     );
     expect(again.ok).toBe(true);

@@ -11,6 +11,7 @@ const note = (event, run) => appendFileSync(log, `${JSON.stringify({ event, owne
 
 const options = {
   cron: "* * * * * *",
+  rerun: true,
   ttlMs: 4_000,
   owner,
   onRun: ({ tick, value }) => note("success", { tick, fence: value }),

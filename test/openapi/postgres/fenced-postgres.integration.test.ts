@@ -274,7 +274,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("with PostgreSQL", () => {
     await unwrap(client.locks.using("lock", { ...ttl, limit: 1 }, fenced));
     await unwrap(client.locks.using(["set/1", "set/2"], ttl, fenced));
     await unwrap(client.elections.lead("election", { ...ttl, candidate: "a" }, fenced));
-    client.jobs.schedule("job", { cron: "@yearly" }, fenced);
+    client.jobs.schedule("job", { cron: "@yearly", rerun: true }, fenced);
     expect(await cluster.runJob("job")).toMatchObject({ outcome: "succeeded" });
 
     const shared = { ...ttl, limit: 5 };

@@ -27,7 +27,7 @@ function waysOf({ cluster, client: { locks, elections, groups, jobs } }) {
     lead: (name, work) => unwrap(elections.lead(name, candidate, work)),
     join: (name, work) => unwrap(groups.join(name, { ...ttl, member: "me" }, work)),
     job(name, work) {
-      jobs.schedule(name, { cron: "@yearly" }, work);
+      jobs.schedule(name, { cron: "@yearly", rerun: true }, work);
       return cluster.runJob(name);
     },
     set: (name, work) => set(name).then(work),

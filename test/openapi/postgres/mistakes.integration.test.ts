@@ -214,7 +214,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     let done: Promise<{ ok: boolean }>;
     client.jobs.schedule(
       "job",
-      { cron: "@yearly", timeLimitMs: 300, graceMs: 100, onError() {} },
+      { cron: "@yearly", rerun: true, timeLimitMs: 300, graceMs: 100, onError() {} },
       (given) => {
         hold = given;
         done = db.transaction(hold, (tx) => pay("a")(tx).then(() => endless(tx)));

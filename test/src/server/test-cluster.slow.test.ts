@@ -51,7 +51,7 @@ test("a test cluster fails to start if its directory cannot be created", async (
   await expect(createTestCluster({ parentFolder: "/nowhere/at-all" })).rejects.toThrow(/ENOENT/);
 });
 
-const yearly = { cron: "@yearly", onError: () => undefined };
+const yearly = { cron: "@yearly", rerun: true, onError: () => undefined };
 
 function connect({ endpoints }) {
   const client = createClient({ endpoints, requestTimeoutMs: 60_000 });
