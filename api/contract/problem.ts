@@ -12,6 +12,7 @@ import type {
   SchemaViolation,
   ServiceError,
 } from "../../src/service/service.ts";
+import { policyRoot } from "../../src/service/service.ts";
 import { lockHolderShape } from "../../src/wire/shapes.ts";
 import type { ValidationError } from "./parameters.ts";
 import type { Reply } from "./reply.ts";
@@ -75,8 +76,10 @@ export const serviceErrors: Table<ServiceError> = {
   permissionDenied: define("permission_denied", (error) => {
     const { verb, resource: kind, name } = error;
     const what = name === "" ? `all resources of kind ${kind}` : `${kind} ${JSON.stringify(name)}`;
+    const isProtection = verb === "manage" && name.startsWith(policyRoot);
+    const why = isProtection ? " Removing a policy's approval or masking requires that." : "";
     return {
-      detail: `None of the caller's roles grants ${verb} on ${what}.`,
+      detail: `None of the caller's roles grants ${verb} on ${what}.${why}`,
       extensions: { verb, kind, name },
     };
   }),
@@ -92,6 +95,10 @@ export const serviceErrors: Table<ServiceError> = {
   roleInUse: define("role_in_use", (error) => ({
     detail: `The role is assigned to ${JSON.stringify(error.principal)}, and possibly to other principals. Remove it from them first.`,
     extensions: { principal: error.principal },
+  })),
+  identityMismatch: define("revision_mismatch", ({ name, exists }) => ({
+    detail: `Nothing was written: ${JSON.stringify(name)} ${exists ? "exists, and is not as the request expects it" : "does not exist"}.`,
+    extensions: { subcode: "identity_changed", actual: null },
   })),
   roleFixed: define(
     "role_fixed",
@@ -239,6 +246,15 @@ export const serviceErrors: Table<ServiceError> = {
       detail: `The policy for ${JSON.stringify(error.prefix)} requires a precondition on every write. ${wanted}`,
     };
   }),
+  rulesOmitted: define("precondition_required", ({ prefix, rules }) => ({
+    detail: `Nothing was written: the policy for ${JSON.stringify(prefix)} would lose ${rules.join(", ")}. To change single rules, use \`keyhold policy update\`, policies.update or PATCH. To replace the whole policy, name its revision in If-Match or the SDK's option expect.`,
+    extensions: { subcode: "rules_omitted" },
+  })),
+  protectionOnLease: define("invalid_request", ({ prefix }) =>
+    invalidRequest(
+      `The policy for ${JSON.stringify(prefix)} cannot have approval or masking on a lease, because the end of the lease would remove them. Write it without a lease, as \`keyhold policy set\` does.`,
+    ),
+  ),
   commentRequired: define("invalid_request", (error) => {
     const detail = `The policy for ${JSON.stringify(error.prefix)} requires a comment on every write. Send one in Keyhold-Comment.`;
     return {

@@ -84,6 +84,12 @@ export type AuditEvent = {
    * override.
    */
   readonly about: readonly string[];
+  /**
+   * The permissions that a role, or the roles that a principal, has gained and lost. Absent before
+   * `identityComparisonSinceVersion`.
+   */
+  readonly added?: readonly string[];
+  readonly removed?: readonly string[];
   /** For `jobCancelled`, and for `lockBroken` from `breakNoticeSinceVersion` on. It is not listed. */
   readonly hold?: BrokenHold;
 };

@@ -345,10 +345,20 @@ export type CommandBody =
    * caller.
    */
   | { readonly kind: "membershipAsk"; readonly ids: readonly NodeId[] }
-  | { readonly kind: "rolePut"; readonly name: string; readonly grants: readonly Grant[] }
+  | {
+      readonly kind: "rolePut";
+      readonly name: string;
+      readonly grants: readonly Grant[];
+      /** The grants that the role must have now, or null if it must not exist. */
+      readonly expected?: readonly Grant[] | null;
+    }
   | { readonly kind: "roleDelete"; readonly name: string }
   /** Replaces the principal's roles. */
-  | { readonly kind: "principalPut"; readonly name: string; readonly roles: readonly string[] }
+  | ({
+      readonly kind: "principalPut";
+      readonly name: string;
+      readonly roles: readonly string[];
+    } & ExpectedRoles)
   /**
    * Limits the number of the principal's leases, or removes the limit if null. Existing leases
    * stay.
@@ -356,7 +366,8 @@ export type CommandBody =
   | { readonly kind: "principalLimit"; readonly name: string; readonly leasesMax: number | null }
   /** Also deletes its tokens. Its locks stay held until their leases end. */
   | { readonly kind: "principalDelete"; readonly name: string }
-  | ({ readonly kind: "tokenCreate"; readonly id: string } & Omit<TokenRecord, "createdAtMs">)
+  | ({ readonly kind: "tokenCreate"; readonly id: string } & Omit<TokenRecord, "createdAtMs"> &
+      ExpectedRoles)
   | { readonly kind: "tokenRevoke"; readonly id: string }
   /**
    * Creates the first admin with this token, unless a valid admin token exists. Nodes propose it.
@@ -514,6 +525,9 @@ export type MemberKnown = {
   readonly version: number;
   readonly stateBytesMax: number;
 };
+
+/** The roles that the principal must have now, or null if it must not exist. */
+type ExpectedRoles = { readonly expected?: readonly string[] | null };
 
 /** `created` is false if the name existed already. */
 export type IdentityWritten = { readonly created: boolean };
@@ -695,6 +709,10 @@ export type CommandError =
       readonly kind: "preconditionRequired" | "commentRequired" | "approvalRequired";
       readonly prefix: string;
     }
+  /** A put without a precondition would remove these rules from the policy of `prefix`. */
+  | { readonly kind: "rulesOmitted"; readonly prefix: string; readonly rules: readonly string[] }
+  /** The policy of `prefix` has approval or masking, and would end with a lease. */
+  | { readonly kind: "protectionOnLease"; readonly prefix: string }
   /**
    * The change request is `outdated` or `incomplete`, or a proposed `key` has `changed` or has a
    * `pending` change.
@@ -713,6 +731,8 @@ export type CommandError =
   | { readonly kind: "tokenNotFound"; readonly tokenId: string }
   /** A principal still has the role. */
   | { readonly kind: "roleInUse"; readonly role: string; readonly principal: string }
+  /** The role or the principal is not as the command expects it. */
+  | { readonly kind: "identityMismatch"; readonly name: string; readonly exists: boolean }
   /** The role is built in. */
   | { readonly kind: "roleFixed"; readonly role: string }
   /** The change would leave no valid admin token. */

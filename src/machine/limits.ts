@@ -188,6 +188,8 @@ export const tokensMax = 10_000;
 export const overrideReasonBytesMax = 256;
 /** Keys that the audit record of an override names. The history of its revision has all. */
 export const overriddenKeysListedMax = 4;
+/** Characters of the permissions that an audit record lists as added, and again as removed. */
+export const auditedListCharsMax = 4_096;
 /** Records in each of the audit log's rings: about 3 MB, or weeks of manual administration. */
 export const auditRecordsMax = 10_000;
 /** UTF-8 bytes of the address from which a command was sent. */

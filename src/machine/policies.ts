@@ -13,7 +13,7 @@ export type Policy = {
   readonly commentRequired?: boolean;
   /** A change must have been staged by another principal than the one that makes it. */
   readonly approvalRequired?: boolean;
-  /** Clients mask the values. Apply does not read it, so it needs no cluster version. */
+  /** Clients mask the values. */
   readonly sensitive?: boolean;
   /**
    * The maximum number of keys, and of bytes in their values. Deletes and puts that do not enlarge
@@ -63,6 +63,13 @@ export const policySchema = JSON.stringify({
 /** A policy with zero counts. An invalid value requires nothing, identically on every node. */
 export function newPolicy(prefix: string, value: Uint8Array): PolicyRecord {
   return { prefix, policy: parsePolicy(value), keys: 0, bytes: 0, countedTo: "" };
+}
+
+/** Whether `after` lacks the approval or the masking that `before` has. */
+export function removesProtection(before: Policy, after: Policy): boolean {
+  return (["approvalRequired", "sensitive"] as const).some(
+    (rule) => before[rule] === true && after[rule] !== true,
+  );
 }
 
 type Rules = { readonly policies?: readonly PolicyRecord[]; readonly clusterVersion: number };

@@ -36,6 +36,18 @@ export function isRule(key: string): boolean {
   return key.startsWith(schemaRoot) || key.startsWith(policyRoot);
 }
 
+/**
+ * The prefix that was probably meant, if `prefix` is written as a pattern or has white space at an
+ * end. A `*` beside other characters can be part of a name, as in `certs/*.example.org/`.
+ */
+export function correctedPrefix(prefix: string): string | undefined {
+  const corrected = prefix
+    .replace(/(?<=^|\/)\*+\/.*$/s, "")
+    .replace(/[\s*]+$/, "")
+    .trimStart();
+  return corrected === prefix ? undefined : corrected;
+}
+
 /** `writes` stands for required preconditions, required comments and quotas. */
 type RuleKind = "schema" | "approval" | "writes" | "retention" | "masking";
 

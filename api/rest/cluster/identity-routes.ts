@@ -1,13 +1,17 @@
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import {
   type CommandBody,
+  correctedGrant,
   digestOf,
   type Grant,
+  grantText,
+  identityComparisonSinceVersion,
   labelBytesMax,
   labelTextError,
   nameBytesMax,
   type Query,
   type ReadOptions,
+  scopeKey,
   type TokenView,
   tokenText,
   type WriteOptions,
@@ -41,26 +45,16 @@ export function bindIdentityRoutes(router: Router, context: Context): void {
   router.bind("listRoles", (exchange) => list("roleList", exchange, context));
   router.bind("listPrincipals", (exchange) => list("principalList", exchange, context));
   router.bind("listTokens", (exchange) => list("tokenList", exchange, context));
-  router.bind("putRole", (exchange) => {
-    const grants = parseItems(exchange.body.grants, "grants", (grant): Result<Grant, Problem> => {
-      const scope = scopeOf(grant);
-      return scope.ok ? ok({ kind: grant.kind, verbs: grant.verbs, ...scope.value }) : scope;
-    });
-    return grants.ok
-      ? change(
-          { kind: "rolePut", name: exchange.path.role, grants: grants.value },
-          exchange,
-          context,
-        )
-      : grants;
-  });
+  router.bind("putRole", (exchange) => putRole(exchange, context));
   router.bind("deleteRole", (exchange) =>
     change({ kind: "roleDelete", name: exchange.path.role }, exchange, context),
   );
   router.bind("putPrincipal", (exchange) => {
     const { path, body } = exchange;
+    const condition = conditionOf(body.expect?.roles, context);
+    if (!condition.ok) return condition;
     return change(
-      { kind: "principalPut", name: path.principal, roles: body.roles },
+      { kind: "principalPut", name: path.principal, roles: body.roles, ...condition.value },
       exchange,
       context,
     );
@@ -170,6 +164,62 @@ async function change(
   return json(isDeletion ? { deleted: true } : changed.value);
 }
 
+async function putRole(
+  exchange: Exchange<"putRole">,
+  context: Context,
+): Promise<RouteResult<"putRole">> {
+  const { path, body } = exchange;
+  const grants = parseItems(body.grants, "grants", grantOf);
+  if (!grants.ok) return grants;
+  const given = body.expect?.grants;
+  const expected = given ? parseItems(given, "expect/grants", grantOf) : ok(given);
+  if (!expected.ok) return expected;
+  const misspelled = misspelledGrant(grants.value, expected.value ?? []);
+  if (misspelled !== undefined) return err(misspelled);
+  const condition = conditionOf(expected.value, context);
+  if (!condition.ok) return condition;
+  const command = { name: path.role, grants: grants.value, ...condition.value };
+  return change({ kind: "rolePut", ...command }, exchange, context);
+}
+
+function grantOf(grant: Schemas["Grant"]): Result<Grant, Problem> {
+  const scope = scopeOf(grant);
+  return scope.ok ? ok({ kind: grant.kind, verbs: grant.verbs, ...scope.value }) : scope;
+}
+
+/** A scope that is already `stored` may stay, so that it does not block other changes of its role. */
+function misspelledGrant(grants: readonly Grant[], stored: readonly Grant[]): Problem | undefined {
+  const kept = new Set(stored.map(scopeKey));
+  for (const [index, grant] of grants.entries()) {
+    const corrected = correctedGrant(grant);
+    if (corrected === undefined || kept.has(scopeKey(grant))) continue;
+    const describe = ({ exact, prefix }: typeof corrected) =>
+      exact === undefined
+        ? `the prefix ${JSON.stringify(prefix)}`
+        : `the name ${JSON.stringify(exact)}`;
+    const meant = corrected.exact === undefined ? "every name with" : "only";
+    return invalidRequest(
+      `A grant would match ${describe(grant)} literally. To grant ${meant} ${describe(corrected)}, use that. In the CLI, write ${JSON.stringify(grantText(corrected))}.`,
+      `body/grants/${index}`,
+    );
+  }
+  return undefined;
+}
+
+/**
+ * Below the version that can compare, the error names `body/expect`, as that of an older node does.
+ * A client would retry `upgrade_in_progress` until its timeout.
+ */
+function conditionOf<Items>(
+  expected: Items | null | undefined,
+  { service }: Context,
+): Result<{ readonly expected?: Items | null }, Problem> {
+  if (expected === undefined) return ok({});
+  if (service.status().clusterVersion >= identityComparisonSinceVersion) return ok({ expected });
+  const detail = `Nothing was written. The field expect requires cluster version ${identityComparisonSinceVersion}, so upgrade every member first.`;
+  return err(invalidRequest(detail, "body/expect"));
+}
+
 async function createToken(
   exchange: Exchange<"createToken">,
   context: Context,
@@ -182,6 +232,8 @@ async function createToken(
         "body/label",
       ),
     );
+  const condition = conditionOf(exchange.body.expect?.roles, context);
+  if (!condition.ok) return condition;
   const { newId, newSecret, clock } = context.ports;
   const options = optionsOf(exchange, context);
   const { requestId } = options;
@@ -200,6 +252,7 @@ async function createToken(
     digest: digestOf(secret),
     expiresAtMs,
     label,
+    ...condition.value,
   } as const;
   const created = await context.service.execute<"tokenCreate">(body, options);
   // Each attempt generates a new secret, so a retry has a different fingerprint.

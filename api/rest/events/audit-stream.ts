@@ -163,6 +163,13 @@ class AuditStream implements BodyStream {
   }
 }
 
-export function recordShape({ number, wallTimeMs, ...record }: AuditView): Schemas["AuditRecord"] {
-  return { number, at: isoTime(wallTimeMs), ...record, about: [...record.about] };
+export function recordShape({
+  number,
+  wallTimeMs,
+  added,
+  removed,
+  ...record
+}: AuditView): Schemas["AuditRecord"] {
+  const difference = added && removed && { added: [...added], removed: [...removed] };
+  return { number, at: isoTime(wallTimeMs), ...record, about: [...record.about], ...difference };
 }

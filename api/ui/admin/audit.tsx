@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { AuditAction, AuditRecord } from "../../../openapi/generated/types.ts";
 import { withTickAsDate } from "../../../src/base/tick-text.ts";
+import { differencePhrases } from "../../../src/machine/grants.ts";
 import { client } from "../cluster.ts";
 import { useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
@@ -176,7 +177,9 @@ function Records({
   );
 }
 
-function Target({ record: { action, target, about } }: { readonly record: AuditRecord }) {
+function Target({ record }: { readonly record: AuditRecord }) {
+  const { action, target, about } = record;
+  const changes = differencePhrases(record);
   // A newer node may report an action that this page does not know.
   const label = actions[action]?.[1];
   return (
@@ -191,6 +194,11 @@ function Target({ record: { action, target, about } }: { readonly record: AuditR
           />
         </Detail>
       )}
+      {changes.map((change) => (
+        <Detail key={change}>
+          <Text text={change} />
+        </Detail>
+      ))}
     </>
   );
 }

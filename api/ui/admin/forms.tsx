@@ -188,9 +188,8 @@ export const nameHint =
   "Up to 128 letters, digits and . _ : @ + -, starting with a letter or digit.";
 
 /**
- * Returns the reason not to save a role or principal, if there is one. The API has no precondition
- * for them: it would replace one with the same name, or undo a change that was made while the form
- * was open.
+ * Returns the reason not to save a role or principal, if there is one: its name is taken, or it has
+ * changed while the form was open. `ifUnchanged` covers the time between this read and the write.
  */
 export async function checkUnchanged<Item extends { readonly name: string }>(
   name: string,

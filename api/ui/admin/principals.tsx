@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Principal, Role } from "../../../openapi/generated/types.ts";
+import { ifUnchanged } from "../../../src/isomorphic/access/compare-and-set.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { self } from "../design/permitted.tsx";
@@ -108,7 +109,11 @@ function PrincipalForm(props: {
   const [quota, setQuota] = useState(initialQuota);
   const run = async () => {
     const problem = await checkUnchanged(name, principal, readAll(identity.principals), "roles");
-    const saved = problem ?? (await identity.putPrincipal(name, chosen));
+    const saved =
+      problem ??
+      (await ifUnchanged(principal?.roles, (options) =>
+        identity.putPrincipal(name, chosen, options),
+      ));
     if (!saved.ok || quota === initialQuota) return saved;
     const limited = await identity.limitPrincipal(name, {
       leasesMax: quota === "" ? null : Number(quota),

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Grant, Role } from "../../../openapi/generated/types.ts";
-import { grantText } from "../../../src/isomorphic/access/permission-syntax.ts";
+import { ifUnchanged } from "../../../src/isomorphic/access/compare-and-set.ts";
 import {
   adminRole,
   type ResourceKind,
@@ -8,6 +8,7 @@ import {
   type Verb,
   verbs,
 } from "../../../src/machine/caller.ts";
+import { grantText } from "../../../src/machine/grants.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { linkTo } from "../routing.ts";
@@ -162,7 +163,7 @@ function RoleForm({ role }: { readonly role?: Role }) {
       );
     return (
       (await checkUnchanged(name, role, readAll(identity.roles), "grants")) ??
-      identity.putRole(name, rows.map(grantOf))
+      ifUnchanged(role?.grants, (options) => identity.putRole(name, rows.map(grantOf), options))
     );
   };
   return (

@@ -10,6 +10,18 @@ export type IdentityListOptions = CallOptions & {
   readonly limit?: number;
   readonly cursor?: string;
 };
+/**
+ * Options for writing a role, a principal or a token.
+ *
+ * @category Optional
+ */
+export type IdentityWriteOptions<Item> = WriteOptions & {
+  /**
+   * Compare-and-set: the grants that the role, or the roles that the principal, must have now, or
+   * `"absent"` if it must not exist. Otherwise the call fails with `revision_mismatch`.
+   */
+  readonly expect?: readonly Item[] | "absent";
+};
 /** Filters the audit log by principal, by action, and to record numbers above `after`. */
 export type AuditOptions = IdentityListOptions & {
   readonly principal?: string;
@@ -64,7 +76,7 @@ export type IdentityClient = {
   readonly roles: (options?: IdentityListOptions) => CallResult<"listRoles">;
   /**
    * Creates a role or replaces its permissions. The change applies immediately to every principal
-   * with the role.
+   * with the role. If you have computed them from a read, pass the read grants as `expect`.
    *
    * @example
    * ```ts
@@ -74,7 +86,7 @@ export type IdentityClient = {
   readonly putRole: (
     name: string,
     grants: readonly wire.Grant[],
-    options?: WriteOptions,
+    options?: IdentityWriteOptions<wire.Grant>,
   ) => CallResult<"putRole">;
   /**
    * Deletes a role. Fails with `role_in_use`, naming a principal, if the role is still assigned.
@@ -106,7 +118,7 @@ export type IdentityClient = {
   readonly putPrincipal: (
     name: string,
     roles: readonly string[],
-    options?: WriteOptions,
+    options?: IdentityWriteOptions<string>,
   ) => CallResult<"putPrincipal">;
   /**
    * Sets how many leases a principal may have, including those of its locks and waits. Null removes
@@ -156,7 +168,7 @@ export type IdentityClient = {
    */
   readonly createToken: (
     token: { readonly principal: string; readonly expiresInMs?: number; readonly label?: string },
-    options?: WriteOptions,
+    options?: IdentityWriteOptions<string>,
   ) => CallResult<"createToken">;
   /**
    * Revokes a token by its id. Once this resolves, no node accepts a write with the token, and its
@@ -185,6 +197,11 @@ const identity = "/v1/identity";
 const pageOf = ({ limit, cursor }: IdentityListOptions = {}) => ({
   query: defined({ limit, cursor }),
 });
+
+const itemsOf = <Item>(expect: readonly Item[] | "absent") =>
+  expect === "absent" ? null : [...expect];
+const expectedRoles = ({ expect }: IdentityWriteOptions<string> = {}) =>
+  expect && { expect: { roles: itemsOf(expect) } };
 
 /** Every identity operation except `get*` and `list*` is a mutation. */
 function createCall(transport: Transport) {
@@ -227,7 +244,10 @@ export function createIdentityClient(transport: Transport): IdentityClient {
           rest.PUT(`${identity}/roles/{role}`, {
             ...target,
             params: { path: { role } },
-            body: { grants: [...grants] },
+            body: {
+              grants: [...grants],
+              ...(options?.expect && { expect: { grants: itemsOf(options.expect) } }),
+            },
           }),
         options,
       ),
@@ -251,7 +271,7 @@ export function createIdentityClient(transport: Transport): IdentityClient {
           rest.PUT(`${identity}/principals/{principal}`, {
             ...target,
             params: { path: { principal } },
-            body: { roles: [...roles] },
+            body: { roles: [...roles], ...expectedRoles(options) },
           }),
         options,
       ),
@@ -288,7 +308,7 @@ export function createIdentityClient(transport: Transport): IdentityClient {
         (target) =>
           rest.POST(`${identity}/tokens`, {
             ...target,
-            body: { principal, ...defined({ expiresInMs, label }) },
+            body: { principal, ...defined({ expiresInMs, label }), ...expectedRoles(options) },
           }),
         options,
       ),

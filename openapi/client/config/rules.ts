@@ -202,10 +202,11 @@ export type PolicyChanges = {
  */
 export type PolicyClient = {
   /**
-   * Replaces the whole policy for a prefix, so a rule that `policy` omits is removed. To keep the
-   * other rules, use `update`. Writes that violate the policy fail: with `precondition_required` if
-   * they lack `expect`, `invalid_request` if they lack a comment, and `prefix_full` if they exceed
-   * the limit on keys or bytes.
+   * Sets the whole policy for a prefix. If that would remove a rule, it fails with
+   * `precondition_required`, unless `expect` names the revision to replace. To change single rules,
+   * use `update`. Writes that violate the policy fail: with `precondition_required` if they lack
+   * `expect`, `invalid_request` if they lack a comment, and `prefix_full` if they exceed the limit on
+   * keys or bytes.
    *
    * @example
    * ```ts

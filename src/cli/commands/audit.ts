@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import type { AuditOptions, AuditRecord } from "../../../openapi/client/index.ts";
 import { err } from "../../base/result.ts";
 import { withTickAsDate } from "../../base/tick-text.ts";
+import { differencePhrases } from "../../machine/grants.ts";
 import {
   allItems,
   interruptSignal,
@@ -115,7 +116,10 @@ function hasPhrases(action: AuditRecord["action"]): boolean {
   return /^(policy|schema|approval|job)/.test(action);
 }
 
-function detailsOf({ action, about }: AuditRecord): string {
+function detailsOf(record: AuditRecord): string {
+  const { action, about } = record;
+  const changes = differencePhrases(record);
+  if (changes.length > 0) return changes.join("; ");
   // Scripts read a tick as a number, and the next column by its position.
   const parts = process.stdout.isTTY ? withTickAsDate(action, about) : about;
   return parts.join(hasPhrases(action) ? "; " : " ");

@@ -11,6 +11,7 @@ import {
   type Procedure,
   type Situation,
 } from "../../isomorphic/doctor/procedure.ts";
+import { roleFindings } from "../../isomorphic/doctor/roles.ts";
 import { limitTextsOf, surveyOf } from "../../isomorphic/doctor/survey.ts";
 import { requirementsOf, viewIn } from "../../isomorphic/doctor/view.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
@@ -99,6 +100,7 @@ async function diagnose(session: Session<Flags>): Promise<Exit> {
       ...(await jobFindings(client, (action, name) => commandLine(`job ${action}`, [name]))),
       ...(await clientFindings(client, commandLine)),
       ...(await adminTokenFindings(client, Date.now())),
+      ...(await roleFindings(client)),
     );
   const location = flags.backups || (hasLeader ? undefined : process.env["KEYHOLD_BACKUP_TO"]);
   // With no response and no mention of a disaster, the endpoints are the likely mistake.

@@ -1,18 +1,25 @@
 import type { Command } from "commander";
-import type { Grant, KeyholdClient } from "../../../openapi/client/index.ts";
+import type { Grant, IdentityWriteOptions, KeyholdClient } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import {
-  grantText,
-  parseGrant,
-  parsePermissionQuery,
-} from "../../isomorphic/access/permission-syntax.ts";
+import type { IdentityWritten } from "../../../openapi/generated/types.ts";
+import { ok, type Result } from "../../base/result.ts";
+import { ifUnchanged } from "../../isomorphic/access/compare-and-set.ts";
+import { parseGrant, parsePermissionQuery } from "../../isomorphic/access/permission-syntax.ts";
 import { authorOf } from "../../machine/caller.ts";
-import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
+import {
+  type Difference,
+  differencePhrases,
+  grantsDifference,
+  grantText,
+  isUnchanged,
+  rolesDifference,
+} from "../../machine/grants.ts";
+import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
-import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
 import { column } from "../terminal/table.ts";
-import { shellWord } from "../terminal/text.ts";
+import { withGranted, withRevoked } from "./role-edits.ts";
 
 export function defineWhoami(command: Command): void {
   withClusterFlags(command, "table")
@@ -94,46 +101,30 @@ export function defineRole(command: Command): void {
         return "ok";
       }),
     );
-  withClusterFlags(command.command("set"), "table")
-    .description("create a role, or replace its permissions")
-    .argument("<name>", "role name")
-    .argument(
-      "<permissions...>",
-      "each is ACTIONS:KIND or ACTIONS:KIND:NAME, where NAME is a key, a lock, or a prefix followed by *",
-    )
+  withPermissions(command.command("set"))
+    .description("create a role, or replace all of its permissions")
     .addHelpText(
       "after",
       examples(
         "keyhold role set billing 'read,write:config:billing/*' 'read,acquire:lock:billing/*'",
       ),
     )
+    .action(withGrants(setRole));
+  withPermissions(command.command("grant"))
+    .description("add permissions to a role, and keep its others")
+    .addHelpText("after", examples("keyhold role grant billing 'read:config:shared/*'"))
     .action(
-      onCluster<object, [string, readonly string[]]>(async ({ client, print }, name, texts) => {
-        const grants: Grant[] = [];
-        for (const text of texts) {
-          const grant = parseGrant(text);
-          if (!grant.ok) return fail("usage", grant.error);
-          grants.push(grant.value);
-        }
-        const written = await client.identity.putRole(name, grants);
-        if (!written.ok) return failWith(name, written.error);
-        await print({
-          data: written.value,
-          raw: name,
-          human: `${written.value.created ? "created" : "updated"} role ${name}`,
-        });
-        for (const grant of grants)
-          if ((grant.exact ?? grant.prefix)?.includes("*"))
-            say(
-              `Warning: only a * at the end is a wildcard. Any other * in ${grantText(grant)} matches only that character.`,
-            );
-        for (const { exact } of grants)
-          if (exact?.endsWith("/"))
-            say(
-              `${exact} matches only that exact name. To match the prefix, write ${shellWord(`${exact}*`)}`,
-            );
-        return "ok";
-      }),
+      withGrants((session, name, grants) =>
+        editRole(session, name, (current) => ok(withGranted(current, grants))),
+      ),
+    );
+  withPermissions(command.command("revoke"))
+    .description("remove permissions from a role, including narrower ones, and keep its others")
+    .addHelpText("after", examples("keyhold role revoke billing 'write:config:billing/*'"))
+    .action(
+      withGrants((session, name, grants) =>
+        editRole(session, name, (current) => withRevoked(current, grants)),
+      ),
     );
   withClusterFlags(command.command("rm"), "table")
     .description("delete a role that no principal has")
@@ -147,6 +138,129 @@ export function defineRole(command: Command): void {
         return "ok";
       }),
     );
+}
+
+function withPermissions(command: Command): Command {
+  return withClusterFlags(command, "table")
+    .argument("<name>", "role name")
+    .argument(
+      "<permissions...>",
+      "each is ACTIONS:KIND or ACTIONS:KIND:NAME, where NAME is a key, a lock, or a prefix followed by *",
+    );
+}
+
+function withGrants(
+  run: (session: Session<object>, name: string, grants: readonly Grant[]) => Promise<Exit>,
+) {
+  return onCluster<object, [string, readonly string[]]>(async (session, name, texts) => {
+    const grants: Grant[] = [];
+    for (const text of texts) {
+      const grant = parseGrant(text);
+      if (!grant.ok) return fail("usage", grant.error);
+      grants.push(grant.value);
+    }
+    const exit = await run(session, name, grants);
+    // The node accepts `certs/*.example.org`, and cannot distinguish it from `logs/*.json`.
+    const literal = grants.find(({ exact, prefix }) => (exact ?? prefix)?.includes("*"));
+    if (exit === "ok" && literal !== undefined)
+      say(`Warning: the * inside ${grantText(literal)} matches only that character.`);
+    return exit;
+  });
+}
+
+async function grantsOf({ identity }: KeyholdClient, name: string) {
+  const all = await allItems((next) => identity.roles({ limit: 1000, ...next }));
+  return all.ok ? ok(all.value.items.find((role) => role.name === name)?.grants) : all;
+}
+
+async function rolesOf({ identity }: KeyholdClient, name: string) {
+  const all = await allItems((next) => identity.principals({ limit: 1000, ...next }));
+  return all.ok ? ok(all.value.items.find((principal) => principal.name === name)?.roles) : all;
+}
+
+function setRole(session: Session<object>, name: string, grants: readonly Grant[]): Promise<Exit> {
+  const { client } = session;
+  return replace(session, {
+    noun: "role",
+    name,
+    read: () => grantsOf(client, name),
+    write: (options) => client.identity.putRole(name, grants, options),
+    differenceFrom: (current) => grantsDifference(current, grants),
+  });
+}
+
+type Subject = { readonly noun: "role" | "principal"; readonly name: string };
+
+/** A replacement is not retried after a conflict, because it would undo the other change. */
+async function replace<Item>(
+  session: Session<object>,
+  change: Subject & {
+    readonly read: () => Promise<Result<readonly Item[] | undefined, Failure>>;
+    readonly write: (
+      options: IdentityWriteOptions<Item>,
+    ) => Promise<Result<IdentityWritten, Failure>>;
+    readonly differenceFrom: (current: readonly Item[]) => Difference;
+  },
+): Promise<Exit> {
+  const read = await change.read();
+  // `manage:identity` does not include `read:identity`.
+  if (!read.ok && read.error.code !== "permission_denied") return failWith(change.name, read.error);
+  const written = await (read.ok ? ifUnchanged(read.value, change.write) : change.write({}));
+  if (!written.ok) return failWith(change.name, written.error);
+  return report(
+    session,
+    change,
+    written.value,
+    read.ok ? change.differenceFrom(read.value ?? []) : {},
+  );
+}
+
+const editRoundsMax = 16;
+
+/** After a conflict, it edits the newer grants, so that both changes hold. */
+async function editRole(
+  session: Session<object>,
+  name: string,
+  edit: (current: readonly Grant[]) => Result<readonly Grant[], string>,
+): Promise<Exit> {
+  const { client } = session;
+  for (let round = 1; ; round++) {
+    const read = await grantsOf(client, name);
+    if (!read.ok) return failWith(name, read.error);
+    if (read.value === undefined)
+      return fail(
+        "notFound",
+        `the role ${name} does not exist; create it with \`keyhold role set\``,
+      );
+    const edited = edit(read.value);
+    if (!edited.ok) return fail("conflict", `nothing was changed: ${edited.error}`);
+    const written = await ifUnchanged(read.value, (options) =>
+      client.identity.putRole(name, edited.value, options),
+    );
+    if (written.ok)
+      return report(
+        session,
+        { noun: "role", name },
+        written.value,
+        grantsDifference(read.value, edited.value),
+      );
+    if (written.error.code !== "revision_mismatch" || round === editRoundsMax)
+      return failWith(name, written.error);
+  }
+}
+
+async function report(
+  { print }: Session<object>,
+  { noun, name }: Subject,
+  written: IdentityWritten,
+  difference: Partial<Difference>,
+): Promise<Exit> {
+  const isSame =
+    !written.created && difference.added?.length === 0 && difference.removed?.length === 0;
+  const changes = isSame ? "nothing changed" : differencePhrases(difference).join("; ");
+  const human = `${written.created ? "created" : "updated"} ${noun} ${name}${changes && `: ${changes}`}`;
+  await print({ data: { ...written, ...difference }, raw: name, human });
+  return "ok";
 }
 
 export function definePrincipal(command: Command): void {
@@ -181,16 +295,15 @@ export function definePrincipal(command: Command): void {
     .argument("[roles...]", "roles to assign; without any, the principal has no permissions")
     .addHelpText("after", examples("keyhold principal set invoices billing"))
     .action(
-      onCluster<object, [string, readonly string[]]>(async ({ client, print }, name, roles) => {
-        const written = await client.identity.putPrincipal(name, roles);
-        if (!written.ok) return failWith(name, written.error);
-        await print({
-          data: written.value,
-          raw: name,
-          human: `${written.value.created ? "created" : "updated"} principal ${name}`,
-        });
-        return "ok";
-      }),
+      onCluster<object, [string, readonly string[]]>((session, name, roles) =>
+        replace(session, {
+          noun: "principal",
+          name,
+          read: () => rolesOf(session.client, name),
+          write: (options) => session.client.identity.putPrincipal(name, roles, options),
+          differenceFrom: (current) => rolesDifference(current, roles),
+        }),
+      ),
     );
   withClusterFlags(command.command("limit"), "table")
     .description("limit a principal's leases, including those for its locks and lock waits")
@@ -293,7 +406,9 @@ export function defineToken(command: Command): void {
           role === undefined ? "ok" : await makePrincipal(client, { name: principal, roles: role });
         if (made !== "ok") return made;
         const options = defined({ expiresInMs: expires, label });
-        const created = await client.identity.createToken({ principal, ...options });
+        const create = (condition = {}) =>
+          client.identity.createToken({ principal, ...options }, condition);
+        const created = await (role === undefined ? create() : ifUnchanged(role, create));
         if (!created.ok) return failWith(principal, created.error);
         await print({ data: created.value, raw: created.value.token, human: created.value.token });
         return "ok";
@@ -322,17 +437,24 @@ export function defineToken(command: Command): void {
 
 /** Roles belong to the principal, so changing them would also affect its existing tokens. */
 async function makePrincipal(
-  { identity }: KeyholdClient,
+  client: KeyholdClient,
   { name, roles }: { readonly name: string; readonly roles: readonly string[] },
 ): Promise<Exit> {
-  const all = await allItems((next) => identity.principals({ limit: 1000, ...next }));
-  if (!all.ok) return failWith("listing principals", all.error);
-  const current = all.value.items.find((principal) => principal.name === name)?.roles;
+  const read = await rolesOf(client, name);
+  if (!read.ok) return failWith("listing principals", read.error);
+  const current = read.value;
   if (current === undefined) {
-    const made = await identity.putPrincipal(name, roles);
-    return made.ok ? "ok" : failWith(name, made.error);
+    const made = await ifUnchanged<readonly string[], Result<unknown, Failure>>(
+      undefined,
+      (options) => client.identity.putPrincipal(name, roles, options),
+    );
+    if (made.ok) return "ok";
+    // Another command has just created it, possibly with the same roles.
+    return made.error.code === "revision_mismatch"
+      ? makePrincipal(client, { name, roles })
+      : failWith(name, made.error);
   }
-  if (current.toSorted().join() === roles.toSorted().join()) return "ok";
+  if (isUnchanged(rolesDifference(current, roles))) return "ok";
   return fail(
     "usage",
     `${name} already exists with different roles (${current.join(" ") || "none"}), which apply to all of its tokens. Choose another name, or change the roles with \`keyhold principal set\``,

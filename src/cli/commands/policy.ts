@@ -6,7 +6,7 @@ import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
-import { examples, fail, failWith, say } from "../terminal/messages.ts";
+import { examples, fail, failWith } from "../terminal/messages.ts";
 import { formatValue } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { commandLine } from "../terminal/text.ts";
@@ -98,7 +98,7 @@ export function definePolicy(command: Command): void {
     )
     .action(onCluster<PolicyFlags, [string]>(update));
   withRuleFlags(command.command("set"))
-    .description("replace the whole policy for a prefix; to keep its other rules, use update")
+    .description("set the whole policy for a prefix; fails if that would remove a rule")
     .addHelpText(
       "after",
       examples("keyhold policy set payments/ --needs-condition --needs-comment --keys 1000"),
@@ -172,7 +172,6 @@ async function set({ client, flags, print }: Session<PolicyFlags>, prefix: strin
   );
   if (!written.ok) return failWith(prefix, written.error);
   const { created, modRevision } = written.value;
-  if (!created) warnOfRemovals(prefix, await policyAt(client, prefix, modRevision - 1), policy);
   const human = `${created ? "created" : "updated"} the policy for ${prefix}`;
   await print({ data: written.value, raw: String(modRevision), human });
   return "ok";
@@ -186,34 +185,4 @@ async function policyAt(
 ): Promise<Policy | undefined> {
   const read = await client.config.policies.get(prefix, { revision });
   return read.ok ? Object(read.value.value) : undefined;
-}
-
-function warnOfRemovals(prefix: string, before: Policy | undefined, after: Policy): void {
-  const advice = "To change some rules and keep the others, use `keyhold policy update`.";
-  if (before === undefined) {
-    say(`Warning: the policy was replaced, and you cannot read which rules it had. ${advice}`);
-    return;
-  }
-  const removed = policyDifferences(before, after).filter((one) => one.after === undefined);
-  if (removed.length === 0) return;
-  const restoring = removed.flatMap(({ rule, before: setting }) => {
-    const flag = `--${flagNames[rule as keyof Policy]}`;
-    if (setting === true) return [flag];
-    return [flag, rule === "keptMsMax" ? lifetimeText(Number(setting)) : String(setting)];
-  });
-  const rules = removed.map(({ rule }) => rule);
-  say(
-    `Warning: the policy was replaced, and no longer has ${rules.join(", ")}.`,
-    ...(rules.includes("approvalRequired")
-      ? [`THIS POLICY NO LONGER REQUIRES APPROVAL for changes under ${prefix}.`]
-      : []),
-    `To restore ${rules.length === 1 ? "that rule" : "those rules"}, run: ${commandLine("policy update", [prefix], restoring)}`,
-    advice,
-  );
-}
-
-/** As `--keep-for` takes it, which is whole days for more than one. */
-function lifetimeText(ms: number): string {
-  const dayMs = 86_400_000;
-  return ms < dayMs ? `${ms}ms` : `${Math.ceil(ms / dayMs)}d`;
 }

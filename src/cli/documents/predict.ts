@@ -7,7 +7,7 @@ import { defined } from "../../../openapi/client/options.ts";
 import type { Step } from "../../isomorphic/changes/plan.ts";
 import { policyCountError, policyIn, relaxes } from "../../isomorphic/changes/reserved-keys.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
-import type { Policy } from "../../machine/policies.ts";
+import { type Policy, removesProtection } from "../../machine/policies.ts";
 import {
   governs,
   isReserved,
@@ -26,7 +26,10 @@ import { type Groups, type IsWrittenBy, storedBytes, writingOrderOf } from "./wr
 export type Rejection = { readonly subject: string; readonly error: Failure };
 
 /** Whether the caller may perform an action on a key. */
-export type Permits = (action: "read" | "write" | "delete" | "override", key: string) => boolean;
+export type Permits = (
+  action: "read" | "write" | "delete" | "override" | "manage",
+  key: string,
+) => boolean;
 
 /**
  * What to predict. Unless `isThorough`, values are not sent one by one to be checked against
@@ -76,7 +79,7 @@ export async function predict(
   return [...local, ...remote.flat()];
 }
 
-function stepError({ key, after }: Step, permits: Permits): Failure | undefined {
+function stepError({ key, before, after }: Step, permits: Permits): Failure | undefined {
   const action = after === undefined ? "delete" : "write";
   if (
     key === "" ||
@@ -93,6 +96,14 @@ function stepError({ key, after }: Step, permits: Permits): Failure | undefined 
       verb: action,
       name: key,
     });
+  const isWeakened =
+    policyScope(key) !== undefined && removesProtection(policyIn(before), policyIn(after));
+  if (isWeakened && !permits("manage", key))
+    return {
+      code: "permission_denied",
+      detail:
+        "You lack the permission to manage this key, which removing approval or masking requires.",
+    };
   const bytes = after === undefined ? 0 : storedBytes(after);
   if (bytes > valueBytesMax)
     return {

@@ -88,6 +88,8 @@ const hints: Readonly<Record<string, string>> = {
 /** Hints for errors that share their code with others. */
 const hintsBySubcode: Readonly<Record<string, string>> = {
   comment_required: "add a comment with -m",
+  rules_omitted: "to remove a rule on purpose, use `keyhold policy update --remove RULE`",
+  identity_changed: "another administrator has just changed it; review that, and try again",
   history_too_short:
     "`keyhold history KEY` lists the versions that remain; `--restore` rolls back a single key",
   history_at_risk: "`keyhold snapshot save` keeps a copy of those versions",

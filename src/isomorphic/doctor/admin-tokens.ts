@@ -69,7 +69,7 @@ function expiryFindings(adminTokens: readonly Token[], nowMs: number): readonly 
   ];
 }
 
-async function allOf<Item>(
+export async function allOf<Item>(
   list: (options: { limit: number; cursor?: string }) => Promise<Result<Page<Item>, Failure>>,
 ): Promise<Result<readonly Item[], Failure>> {
   const all: Item[] = [];

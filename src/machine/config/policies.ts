@@ -15,6 +15,7 @@ import { valueBytesOf } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
 import { approvalError, type Writer } from "./change-requests.ts";
 import type { KeyChange } from "./key-change.ts";
+import { weakeningError } from "./protections.ts";
 
 /**
  * Returns an error if a policy rejects the changes of a command. `isConditional` says whether a key
@@ -25,6 +26,10 @@ export function policyError(
   changes: readonly KeyChange[],
   isConditional: (key: string) => boolean,
 ): CommandError | undefined {
+  for (const change of changes) {
+    const denial = weakeningError(draft, change);
+    if (denial !== undefined) return denial;
+  }
   for (const { prefix, policy, keys, bytes } of draft.meta.policies ?? []) {
     const under = changes.filter(({ key }) => governs("writes", prefix, key));
     if (policy.preconditionRequired === true && under.some(({ key }) => !isConditional(key)))

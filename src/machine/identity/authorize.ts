@@ -20,6 +20,7 @@ import {
   verbs,
 } from "../caller.ts";
 import type { WatchTarget } from "../change.ts";
+import { includes } from "../grants.ts";
 import { compareKeys, type TableReader } from "../state/tables.ts";
 import type { LeaseRecord } from "../types.ts";
 
@@ -241,12 +242,6 @@ function allows(grant: Grant, permission: Permission): boolean {
     grant.verbs.includes(permission.verb) &&
     includes(grant, permission)
   );
-}
-
-/** Whether `outer` contains all of `inner`. An exact name never contains a prefix. */
-function includes(outer: Scope, inner: Scope): boolean {
-  if ("exact" in outer) return "exact" in inner && inner.exact === outer.exact;
-  return nameOfScope(inner).startsWith(outer.prefix);
 }
 
 /** The keys that are both in `scopes`, which are disjoint and in key order, and in `others`. */

@@ -167,8 +167,8 @@ const rowSizers: RowSizers = {
     textBytes(name) +
     roles.reduce((bytes, role) => bytes + textBytes(role) + 1, 0),
   tokens: (id, token) => share.token + textBytes(id) + tokenTexts(token),
-  audit: (_, { target, about, principal, tokenId, address, requestId }) =>
-    [target, ...about, principal, tokenId, address, requestId].reduce<number>(
+  audit: (_, { target, about, added = [], removed = [], principal, tokenId, address, requestId }) =>
+    [target, ...about, ...added, ...removed, principal, tokenId, address, requestId].reduce<number>(
       (bytes, text) => bytes + textBytes(text),
       share.audit,
     ),

@@ -1,8 +1,10 @@
+import { governedPrefix } from "../../machine/activity.ts";
 import type { Checked, CommandBody, SchemaViolation } from "../../machine/command.ts";
 import { computedOf, writesOf } from "../../machine/commands/table.ts";
 import { policiesMax, schemaBytesMax, schemasMax } from "../../machine/limits.ts";
 import { policyBytesMax, policySchema } from "../../machine/policies.ts";
 import {
+  correctedPrefix,
   governs,
   type KeyWrite,
   policyRoot,
@@ -115,6 +117,11 @@ export class SchemaValidator {
       const schemas = after(this.#schemas, writes);
       for (const { key, value } of writes) {
         if (value === null) continue;
+        const misspelled = prefixViolation(key);
+        if (misspelled !== undefined) {
+          yield { violations: [misspelled], revision };
+          continue;
+        }
         for (const [prefix, text] of schemas)
           if (governs("schema", prefix, key))
             yield {
@@ -188,6 +195,15 @@ export class SchemaValidator {
     }
     return this.#known.schemas;
   }
+}
+
+/** A rule for `billing/*` would be stored, and govern none of the keys under `billing/`. */
+function prefixViolation(key: string): SchemaViolation | undefined {
+  const prefix = governedPrefix(key);
+  const corrected = prefix === undefined ? undefined : correctedPrefix(prefix);
+  if (corrected === undefined) return undefined;
+  const message = `has an invalid prefix: a prefix has no wildcards, and no white space at its ends. Write ${JSON.stringify(corrected)} instead of ${JSON.stringify(prefix)}`;
+  return { key, prefix: key.startsWith(policyRoot) ? policyRoot : schemaRoot, path: "", message };
 }
 
 /** Why `text` is not a valid schema, as the rest of a sentence that starts with its key. */

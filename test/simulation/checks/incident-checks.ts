@@ -3,7 +3,9 @@ import type { Change } from "../../../src/machine/change.ts";
 import type { Command } from "../../../src/machine/command.ts";
 import { isRule, policyRoot } from "../../../src/machine/rule-keys.ts";
 import { parseAuditKey } from "../../../src/machine/state/keys.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
 import type { TableReader } from "../../../src/machine/state/tables.ts";
+import { protectedPoliciesSinceVersion } from "../../../src/machine/versions.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 
@@ -56,10 +58,16 @@ export class IncidentAudit {
       this.counts.ruleChangesAudited += rules.length;
       if (isOverride) this.counts.overrides++;
     }
-    for (const change of rules)
-      if (change.key === policyRoot + incidentPrefix)
-        this.#isProtected =
-          "record" in change && Buffer.from(change.record.value).includes("approval");
+    for (const change of rules) {
+      if (change.key !== policyRoot + incidentPrefix) continue;
+      const wasProtected = this.#isProtected;
+      this.#isProtected =
+        "record" in change && Buffer.from(change.record.value).includes("approval");
+      const isEnforced = readMeta(this.#tables).clusterVersion >= protectedPoliciesSinceVersion;
+      // No principal may manage this policy.
+      if (isEnforced && wasProtected && !this.#isProtected && caller !== null)
+        this.#find(`${caller.name} removed the approval`);
+    }
   }
 
   #checkRecords(expected: readonly string[], caller: Command["caller"]): void {

@@ -141,10 +141,18 @@ export function* withRangeDelete(random: RandomStream, isLarge: boolean): Scenar
 export function* withIncident(random: RandomStream): Scenario {
   const name = random.pick([overrider, "developer"]);
   const verbs = ["read", "write", "delete", name === overrider ? "override" : "manage"] as const;
-  yield { kind: "rolePut", name, grants: [{ kind: "config", verbs, prefix: incidentPrefix }] };
-  yield { kind: "principalPut", name, roles: [name] };
   const policyKey = policyRoot + incidentPrefix;
-  const policy = make.put(policyKey, random.chance(0.8) ? '{"approvalRequired":true}' : "{}");
+  const grants = [
+    { kind: "config", verbs, prefix: incidentPrefix },
+    { kind: "config", verbs: ["delete"], exact: policyKey },
+  ] as const;
+  yield { kind: "rolePut", name, grants };
+  yield { kind: "principalPut", name, roles: [name] };
+  const policy = random.chance(0.8)
+    ? make.put(policyKey, '{"approvalRequired":true}')
+    : make.put(policyKey, "{}", {
+        precondition: { kind: random.pick(["exists", "none"] as const) },
+      });
   yield { ...policy, contentType: "application/json" };
 
   for (let left = random.integer(1, 3); left > 0; left--) {
@@ -158,6 +166,14 @@ export function* withIncident(random: RandomStream): Scenario {
     ]);
     const reason = random.chance(0.8) ? { override: `incident ${random.integer(0, 999)}` } : {};
     yield sentBy(name, { ...write, ...reason });
+  }
+  if (random.chance(0.3)) yield sentBy(name, make.remove(policyKey));
+  const lease = random.chance(0.1) ? yield make.lease(1_000) : undefined;
+  if (lease !== undefined && "leaseId" in lease) {
+    const masking = make.put(`${policyRoot}masked/`, '{"sensitive":true}', {
+      lease: lease.leaseId,
+    });
+    yield { ...masking, contentType: "application/json" };
   }
   if (random.chance(0.2)) yield make.remove(policyKey);
 }
@@ -184,6 +200,7 @@ export function* withIdentity(random: RandomStream): Scenario {
   yield { kind: "identityBegin", ...token, id: "first" };
   yield { kind: "rolePut", name, grants: [{ kind: "config", verbs: ["read"], prefix: "k" }] };
   yield { kind: "principalPut", name, roles: [name] };
+  yield { kind: "principalPut", name, roles: [name], expected: random.pick([null, [name]]) };
   yield { kind: "principalLimit", name, leasesMax: random.pick([null, 1]) };
   yield { kind: "tokenCreate", ...token, principal: name, expiresAtMs: null };
   if (random.chance(0.7)) yield { kind: "tokenRevoke", id: name };

@@ -39,6 +39,8 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
     case "quotaExceeded":
     case "schemaViolation":
     case "preconditionRequired":
+    case "rulesOmitted":
+    case "protectionOnLease":
     case "commentRequired":
     case "prefixFull":
     case "approvalRequired":
@@ -71,6 +73,7 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
     case "roleInUse":
     case "roleFixed":
     case "lastAdmin":
+    case "identityMismatch":
       return { kind: "refused", refusal: error };
     default:
       return unreachable(error);

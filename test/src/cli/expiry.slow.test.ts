@@ -70,12 +70,3 @@ test.each(["node", "client"])("certs %s fails only if its CA has expired", async
     expect(stderr).toMatch(validity === valid ? /^$/ : /ca\.crt expired on/);
   }
 });
-
-test("role set warns of each * that is not at the end", async () => {
-  const api = await startApi();
-  onTestFinished(() => api.stop());
-  const grants = ["a/*/b", "a/*/c/*", "d/**", "e/*", "*", "f"].map((name) => `read:config:${name}`);
-  const { status, stderr } = await runInProcess([api.url], "role", ["set", "r", ...grants]);
-  expect(status).toBe(0);
-  expect(stderr.match(/(?<=read:config:)\S+/g)).toEqual(["a/*/b", "a/*/c/*", "d/**"]);
-});

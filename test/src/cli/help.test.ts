@@ -5,7 +5,8 @@ import { Command } from "commander";
 import { expect, test } from "vitest";
 import { subcommands } from "../../../src/cli/subcommands.ts";
 import { rejectUnsupportedDashes } from "../../../src/cli/terminal/file-arguments.ts";
-import { grantText, parseGrant } from "../../../src/isomorphic/access/permission-syntax.ts";
+import { parseGrant } from "../../../src/isomorphic/access/permission-syntax.ts";
+import { grantText } from "../../../src/machine/grants.ts";
 
 /** Every subcommand, including nested ones. */
 async function described(): Promise<readonly Command[]> {

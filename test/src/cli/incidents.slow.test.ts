@@ -232,20 +232,20 @@ test.each([
   expect((await client.config.policies.get("typo/")).error?.code).toBe("key_not_found");
 });
 
-test("policy set names the rules that it removed, and prints a command that restores them", async () => {
-  const rules = { approvalRequired: true, keysMax: 0, keptMsMax: 90 * 86_400_000 };
-  unwrap(await client.config.policies.set("lost/", rules));
+test("policy set fails if it would remove a rule, and the SDK removes one only with expect", async () => {
+  const rules = { approvalRequired: true, keysMax: 0 };
+  const { modRevision } = unwrap(await client.config.policies.set("lost/", rules));
   const { status, stderr } = await keyhold("policy", "set", "lost/", "--keep-versions", "50");
-  expect([status, await policyOf("lost/")]).toEqual([0, { keptVersionsMax: 50 }]);
-  expect(stderr).toContain("no longer has approvalRequired, keysMax, keptMsMax");
-  const [, command] = /run: keyhold policy (.*)/.exec(stderr);
-  await keyhold("policy", ...command.split(" "));
-  expect(await policyOf("lost/")).toEqual({ ...rules, keptVersionsMax: 50 });
+  expect([status, await policyOf("lost/")]).toEqual([2, rules]);
+  expect(stderr).toMatch(/would lose approvalRequired, keysMax.*keyhold policy update/);
+  expect((await client.config.policies.set("lost/", {})).error?.code).toBe("precondition_required");
+  unwrap(await client.config.policies.set("lost/", {}, { expect: { revision: modRevision } }));
+  expect(await policyOf("lost/")).toEqual({});
 });
 
 test("the history of a prefix shows a reader what its policy lost, and scripts only on request", async () => {
   await protect("prod/shown/");
-  unwrap(await client.config.policies.set("prod/shown/", { keysMax: 5 }));
+  unwrap(await client.config.policies.set("prod/shown/", { keysMax: 5 }, { expect: "exists" }));
   const history = async (...args: string[]) =>
     (await runAs(writer, "history", "prod/shown/", ...args)).stdout;
   expect(await history()).toMatch(

@@ -109,6 +109,6 @@ test("a policy violation comes with a hint for the CLI", { timeout: 120_000 }, a
     stderr: expect.stringContaining("approval requires authentication"),
   });
   expect((await keyhold("policy", "set", "reviewed/", "--needs-comment")).stderr).toContain(
-    "no longer has approvalRequired",
+    "use `keyhold policy update --remove RULE`",
   );
 });

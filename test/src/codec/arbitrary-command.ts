@@ -352,6 +352,9 @@ const optionalFields: { readonly [Kind in keyof Rows]?: Record<string, fc.Arbitr
   rolloutEnd: { override },
   reviewPropose: { seen },
   reviewDecide: { seen },
+  rolePut: { expected: fc.option(fc.array(grant, { maxLength: 5 })) },
+  principalPut: { expected: fc.option(fc.array(identityName, { maxLength: 5 })) },
+  tokenCreate: { expected: fc.option(fc.array(identityName, { maxLength: 5 })) },
   lockAcquire: {
     others: fc.array(name, { minLength: 1, maxLength: 31 }),
     reentryKey: identityName,

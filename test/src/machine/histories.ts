@@ -395,7 +395,10 @@ function ruleBodyOf(
       ];
       return stale
         ? make.remove(place)
-        : make.put(place, JSON.stringify(demands[pick % 7] ?? { approvalRequired: true }));
+        : make.put(place, JSON.stringify(demands[pick % 7] ?? { approvalRequired: true }), {
+            // Only a conditional put can remove a rule.
+            precondition: { kind: model.keys.some(({ key }) => key === place) ? "exists" : "none" },
+          });
     }
     case "stage":
       return {

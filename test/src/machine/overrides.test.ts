@@ -176,7 +176,11 @@ describe("the audit log has a record of a policy", () => {
 
   test("that a put or a transaction changes, with the rules that differ", () => {
     const machine = protectedStore();
-    machine.do(make.put(policyKey, '{"keptVersionsMax":50,"sensitive":false}'));
+    machine.do(
+      make.put(policyKey, '{"keptVersionsMax":50,"sensitive":false}', {
+        precondition: { kind: "exists" },
+      }),
+    );
     expect(lastRecord(machine)).toMatchObject({
       action: "policyPut",
       target: "prod/",
@@ -206,14 +210,18 @@ describe("the audit log has a record of a policy", () => {
     const machine = protectedStore();
     machine.caller = null;
     const { leaseId } = machine.do(make.lease(1_000));
-    machine.do(make.put(policyKey, '{"approvalRequired":true}', { lease: leaseId }));
-    expect(lastRecord(machine).about).toEqual(["revision 4", `until lease ${leaseId} ends`]);
+    machine.do(make.put("_policies/other/", '{"keysMax":1}', { lease: leaseId }));
+    expect(lastRecord(machine).about).toEqual([
+      "revision 4",
+      `until lease ${leaseId} ends`,
+      "keysMax: unset -> 1",
+    ]);
     machine.caller = as("ann");
     machine.advance(2_000).do(make.put("open", "1"));
     expect(lastRecord(machine)).toMatchObject({
       action: "policyDeleted",
       principal: null,
-      about: ["revision 5", "its lease ended", "approvalRequired: true -> unset"],
+      about: ["revision 5", "its lease ended", "keysMax: 1 -> unset"],
     });
   });
 

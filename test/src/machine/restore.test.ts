@@ -52,7 +52,7 @@ function expectCounted({ tables }) {
 test("a policy that ends with its lease in a restore has an audit record", () => {
   const machine = new MachineFixture();
   const { leaseId: lease } = machine.do(make.lease(10_000));
-  machine.do(make.put("_policies/prod/", '{"approvalRequired":true}', { lease }));
+  machine.do(make.put("_policies/prod/", '{"keysMax":1}', { lease }));
   restore(machine);
   expect(rows(machine, "audit").map(([, { action }]) => action)).toEqual([
     "storeRestored",

@@ -28,6 +28,8 @@ export function describeAudit(): void {
       action: "principalPut",
       target: "ann",
       about: ["admin"],
+      added: ["admin"],
+      removed: [],
       principal: "admin",
       tokenId: "first",
       address: "127.0.0.1",

@@ -373,7 +373,7 @@ test("changes of the policies and schemas of a prefix need no further permission
   const receiver = await startReceiver();
   await must(admin.config.policies.set("r/", { approvalRequired: true }));
   await start("r", receiver.url, { values: true });
-  await must(admin.config.policies.set("r/", { keptVersionsMax: 50 }));
+  await must(admin.config.policies.update("r/", { approvalRequired: null, keptVersionsMax: 50 }));
   await must(admin.config.put("_schemas/unrelated/", { type: "number" }));
   await must(admin.config.put("_schemas/r/pool", { type: "number" }));
   await must(admin.config.delete("_policies/r/"));

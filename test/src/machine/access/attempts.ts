@@ -21,6 +21,7 @@ import {
   prefixes,
   proposalOf,
   protectedPrefix,
+  protections,
   rolling,
   token,
   type World,
@@ -79,6 +80,7 @@ export class Draws {
   attempt(): Attempt {
     const drawn = this.#random();
     if (drawn < 0.05) return { kind: "command", body: this.#override() };
+    if (drawn < 0.1) return { kind: "command", body: this.#policyChange() };
     if (drawn < 0.55) return { kind: "command", body: this.#command() };
     if (drawn < 0.9) return { kind: "query", query: this.#query() };
     const kind = this.#one(["config", "lock"] as const);
@@ -99,6 +101,17 @@ export class Draws {
       make.add(this.#often(`${protectedPrefix}0`), 1),
     ]);
     return { ...write, override: "an incident" };
+  }
+
+  #policyChange(): CommandBody {
+    const [key, policy] = this.#one(Object.entries(protections));
+    const text = JSON.stringify(this.#one([{}, { ...policy, keysMax: 99 }]));
+    return this.#one([
+      { ...make.put(key, text, { precondition: { kind: "exists" } }), ...this.#terms() },
+      make.remove(key),
+      make.removeRange("_policies/"),
+      make.transaction([], { [key]: this.#one([text, null]) }),
+    ]);
   }
 
   #command(): CommandBody {
@@ -182,12 +195,12 @@ export class Draws {
     stateReport: () => ({ member: "n1", hashed: null }),
     memberHello: () => ({ id: "n1", instanceId: "i", version: 1, stateBytesMax: 1e9 }),
     membershipAsk: () => ({ ids: ["n1"] }),
-    rolePut: () => ({ name: "spare", grants: [] }),
+    rolePut: () => ({ name: "spare", grants: [], ...this.#expected([]) }),
     roleDelete: () => ({ name: "spare" }),
-    principalPut: () => ({ name: "me", roles: ["admin"] }),
+    principalPut: () => ({ name: "me", roles: ["admin"], ...this.#expected(["tried"]) }),
     principalLimit: () => ({ name: "me", leasesMax: 1_000 }),
     principalDelete: () => ({ name: "spare" }),
-    tokenCreate: () => ({ ...token, id: "new" }),
+    tokenCreate: () => ({ ...token, id: "new", ...this.#expected([]) }),
     tokenRevoke: () => ({ id: token.id }),
     identityBegin: () => ({ id: "new", digest: token.digest, label: "first" }),
     identityRecover: () => ({ member: "n1", principal: "me", id: "new", digest: token.digest }),
@@ -197,6 +210,10 @@ export class Draws {
   #hold() {
     const hold = this.#one(this.#world.holds);
     return { ...hold, name: this.#often(hold.name) };
+  }
+
+  #expected(expected: readonly string[]) {
+    return this.#one([{}, { expected }]);
   }
 
   #guard() {

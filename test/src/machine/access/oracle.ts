@@ -33,6 +33,7 @@ import {
   names,
   prefixes,
   protectedPrefix,
+  protections,
   retainedPrefix,
   usedNames,
   type World,
@@ -169,6 +170,12 @@ class Judge {
       `${identities}` === "tried" || this.#may("manage", "identity", ""),
       `changed ${identities}`,
     );
+    for (const [key, policy] of Object.entries(protections)) {
+      const record = after.get("config", key);
+      const isKept = record !== undefined && keepsProtection(policy, record.value);
+      check(isKept || this.#may("manage", "config", key), `removed the protection in ${key}`);
+      check(!isKept || record.leaseId === null, `put the protection in ${key} on a lease`);
+    }
     if (this.#may("manage", "cluster", "")) return;
 
     const { pins, compactTo } = readMeta(after);
@@ -188,7 +195,8 @@ class Judge {
       this.#identity.denial(me, body, 0) ??
       this.#deniedPurge(body) ??
       (isDenied
-        ? (this.#deniedOverride(body, outcome.error.name) ??
+        ? (this.#deniedWeakening(body, outcome.error.name) ??
+          this.#deniedOverride(body, outcome.error.name) ??
           this.#deniedTie(body, outcome.error.name))
         : undefined);
     check(
@@ -264,6 +272,23 @@ class Judge {
     );
     return ties && !this.#mayEndKey(key)
       ? { kind: "permissionDenied", verb: "delete", resource: "config", name: key }
+      : undefined;
+  }
+
+  #deniedWeakening(body: CommandBody, key: string): object | undefined {
+    const policy = protections[key];
+    if (policy === undefined || this.#may("manage", "config", key)) return undefined;
+    const writes = [
+      body,
+      ...(body.writes ?? []),
+      ...(body.otherwise ?? []),
+      ...(body.changes ?? []),
+    ];
+    const weakens =
+      body.kind === "configDeleteRange" ||
+      writes.some((one) => one.key === key && !keepsProtection(policy, one.value));
+    return weakens
+      ? { kind: "permissionDenied", verb: "manage", resource: "config", name: key }
       : undefined;
   }
 
@@ -566,6 +591,11 @@ function checkDeclared(body: CommandBody, { kind, key, reason }: Change): void {
     deletedPrefix ? key.startsWith(deletedPrefix(body)) : declared.includes(key),
     `deleted ${key}, which its definition does not declare`,
   );
+}
+
+function keepsProtection(policy: object, value: Uint8Array | null | undefined): boolean {
+  const text = value ? new TextDecoder().decode(value) : "";
+  return Object.keys(policy).every((rule) => text.includes(`"${rule}":true`));
 }
 
 function selects(target: WatchTarget): (name: string) => boolean {

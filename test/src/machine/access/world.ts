@@ -35,10 +35,40 @@ export const [counter, rolling, ...staged] = ["a/1", "a/2", "_staged/a/b", "_sta
 export const healthy = "a/4";
 /** Jobs that `me` and `other` are running. */
 const running = ["a/3", "b/3"];
+/** The keys of the policies that have a protection, and their rules. */
+export const protections = {
+  "_policies/b/": { approvalRequired: true },
+  "_policies/z": { sensitive: true },
+};
+/** A change request by `other` would remove the masking. */
+const stagedPolicy = "_staged/_policies/z";
 /** Names of keys, locks and jobs. Nothing has the last two. */
-export const names = [...usedNames, counter, rolling, healthy, ...staged, ...running, "a/0", "b/0"];
+export const names = [
+  ...usedNames,
+  counter,
+  rolling,
+  healthy,
+  ...staged,
+  ...running,
+  ...Object.keys(protections),
+  stagedPolicy,
+  "a/0",
+  "b/0",
+];
 /** Of grants, of lists and of policies. */
-export const prefixes = ["", "_schemas/", "a", "a/", "a/b", "a/b/", "b", "b/", "z", "ä"];
+export const prefixes = [
+  "",
+  "_policies/",
+  "_schemas/",
+  "a",
+  "a/",
+  "a/b",
+  "a/b/",
+  "b",
+  "b/",
+  "z",
+  "ä",
+];
 
 /** Its policy requires approval. */
 export const protectedPrefix = "b/";
@@ -99,12 +129,19 @@ export function createWorld() {
     proposals.push({ key: change.key, value: change.value, revision });
   }
 
+  const weakening = make.put("_policies/z", `value of ${stagedPolicy}`);
+  const { revision } = fixture.do(proposalOf([weakening]));
+  proposals.push({ key: weakening.key, value: weakening.value, revision });
+  for (const [key, policy] of Object.entries(protections))
+    fixture.do(make.put(key, JSON.stringify(policy)));
+
   // Each attempt sets the grants of this role.
   fixture.caller = null;
   fixture.do({ kind: "principalPut", name: "me", roles: ["tried"] });
-  // The policies have no keys of their own that lists would show.
+  // The other policies have no keys of their own that lists would show.
   const rules = {
-    [protectedPrefix]: { approvalRequired: true },
+    [protectedPrefix]: protections["_policies/b/"],
+    z: protections["_policies/z"],
     [retainedPrefix]: { keptVersionsMax: 9 },
   };
   const usage = { keys: 1, bytes: 1, countedTo: null };
