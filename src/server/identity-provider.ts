@@ -31,11 +31,6 @@ export async function openIdentityProvider(
   logger: Logger,
 ): Promise<IdentityProvider> {
   const { monotonicMs, wallTimeMs } = realTime.clock;
-  if (settings.auth === "off")
-    logger.warn(
-      {},
-      "JWT settings have no effect while authentication is off; set KEYHOLD_AUTH=required",
-    );
   const signOn = settings.oidcScopes === "" ? undefined : await openSignOn(settings, logger);
   const settingOf = (issuer: Issuer) => keysSettingOf(settings, issuer);
   const texts = await Promise.all(settings.issuers.map((each) => readKeys(each, settingOf(each))));

@@ -20,6 +20,12 @@ export type JwtIdentity = {
 
 const nameLengthMax = 128;
 
+/**
+ * The claims that name the client to which a token was issued: in OpenID Connect, in RFC 9068, at
+ * Okta, and in Entra's v1.0 tokens.
+ */
+const clientClaims = ["azp", "client_id", "cid", "appid"];
+
 /** The principal must not start with one of `reserved`. An error never quotes the token. */
 export function identityIn(
   payload: JWTPayload,
@@ -40,20 +46,32 @@ export function identityIn(
   // Many providers let users enter any address.
   if (principalClaim === "email" && payload["email_verified"] !== true)
     return err('its claim "email_verified" is not true');
-  // A program's token names its own client, so only a list can tell which clients are foreign.
-  const { azp = rules.audience } = payload;
-  const isAuthorized = [rules.audience, ...authorizedParties].some((party) => party === azp);
-  if (!isAuthorized && authorizedParties.length > 0)
+  // A service's token names its own client, so only a list can reject a token outright.
+  const isListed = (client: unknown) =>
+    client === undefined || [rules.audience, ...authorizedParties].some((one) => one === client);
+  if (!isListed(payload["azp"]) && authorizedParties.length > 0)
     return err('its claim "azp" is not an authorized party');
 
   const identity = { jwtPrincipal: name, expiresAtMs: (payload.exp ?? 0) * 1000 };
   if (rules.groups === undefined) return ok(identity);
-  const { groups, ...note } = groupsIn(payload, rules.groups);
+  const clientClaim = clientClaims.find((each) => payload[each] !== undefined);
+  const { groups, ...note } =
+    rules.isSignOn && clientClaim !== undefined && !isListed(payload[clientClaim])
+      ? foreignGroups(clientClaim)
+      : groupsIn(payload, rules.groups);
   const displayName = rules.isSignOn ? displayNameIn(payload) : null;
   return ok({ ...identity, person: { groups, displayName }, ...note });
 }
 
 type Groups = Pick<Person, "groups"> & Pick<JwtIdentity, "groupsNote">;
+
+/** Otherwise any application at which a person signs in could act with that person's roles. */
+function foreignGroups(clientClaim: string): Groups {
+  return {
+    groups: [],
+    groupsNote: `Its groups are ignored, because its claim "${clientClaim}" names a client that is not in KEYHOLD_JWT_AUTHORIZED_PARTIES.`,
+  };
+}
 
 /** Some providers send a single group as a string. */
 function groupsIn(payload: JWTPayload, { claim, prefix }: NonNullable<Issuer["groups"]>): Groups {

@@ -11,7 +11,10 @@ export type Issuer = {
   readonly principalPrefix: string;
   /** The claim that lists groups, and the prefix of their principals. */
   readonly groups?: { readonly claim: string; readonly prefix: string };
-  /** The accepted values of `azp`, besides the audience. Empty accepts all. */
+  /**
+   * The accepted values of `azp`, besides the audience. Empty accepts all, but with single sign-on
+   * only these clients and the audience get roles from groups.
+   */
   readonly authorizedParties: readonly string[];
   /** Whether people sign in with this issuer. */
   readonly isSignOn: boolean;

@@ -11,7 +11,12 @@ const ci = { issuer: "ci", audience: "locks", keys: "ci.json", principalPrefix: 
 
 function load(env: Record<string, string>, file?: string) {
   const configFile = file === undefined ? undefined : "keyhold.yaml";
-  const loaded = loadSettings({ flags: {}, env, configFile, readText: () => file ?? "" });
+  const loaded = loadSettings({
+    flags: {},
+    env: { KEYHOLD_AUTH: "required", ...env },
+    configFile,
+    readText: () => file ?? "",
+  });
   return loaded.ok ? loaded.value.issuers : loaded.error.message;
 }
 
@@ -84,4 +89,17 @@ test.each([
 ])("a wrong client secret is rejected without being shown (%#)", (env, cause) => {
   expect(load(env)).toEqual(expect.stringContaining(cause));
   expect(load(env)).not.toContain("hidden");
+});
+
+test.each([
+  ["single sign-on", signOn],
+  ["an issuer", { ...signOn, KEYHOLD_OIDC_SCOPES: "" }],
+  ["an extra issuer", { KEYHOLD_JWT_EXTRA_ISSUERS: JSON.stringify([ci]) }],
+])("%s needs authentication", (_, env) => {
+  expect(load(env)).toHaveLength(1);
+  expect(load({ ...env, KEYHOLD_AUTH: "off" })).toContain("Set KEYHOLD_AUTH=required");
+});
+
+test("an empty list of extra issuers needs no authentication", () => {
+  expect(load({ KEYHOLD_AUTH: "off", KEYHOLD_JWT_EXTRA_ISSUERS: "[]" })).toEqual([]);
 });

@@ -360,8 +360,14 @@ test.each([
   ["", false],
 ])("with an issuer of JWTs, keys from %j are allowed: %s", (keys, isAllowed) => {
   expect(
-    load({ env: { KEYHOLD_JWT_ISSUER: "i", KEYHOLD_JWT_AUDIENCE: "a", KEYHOLD_JWT_KEYS: keys } })
-      .ok,
+    load({
+      env: {
+        KEYHOLD_AUTH: "required",
+        KEYHOLD_JWT_ISSUER: "i",
+        KEYHOLD_JWT_AUDIENCE: "a",
+        KEYHOLD_JWT_KEYS: keys,
+      },
+    }).ok,
   ).toBe(isAllowed);
 });
 
@@ -514,6 +520,7 @@ test.each([
 ])("single sign-on with %j has the invalid setting %s", (changed, option) => {
   const loaded = load({
     env: {
+      KEYHOLD_AUTH: "required",
       KEYHOLD_JWT_ISSUER: "https://id.example.org",
       KEYHOLD_JWT_AUDIENCE: "keyhold",
       KEYHOLD_JWT_KEYS: "keys.json",

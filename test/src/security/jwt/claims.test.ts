@@ -44,7 +44,8 @@ const rejected = 'its claim "azp" is not an authorized party';
 test.each([
   [undefined, {}, withGroups],
   ["keyhold", {}, withGroups],
-  ["wiki", {}, withGroups],
+  ["wiki", {}, { groups: [], note: expect.stringContaining("KEYHOLD_JWT_AUTHORIZED_PARTIES") }],
+  ["wiki", { isSignOn: false }, withGroups],
   [["keyhold"], { authorizedParties: ["keyhold"] }, rejected],
   ["wiki", { authorizedParties: ["wiki"] }, withGroups],
   [undefined, { authorizedParties: ["ci"] }, withGroups],
@@ -53,6 +54,15 @@ test.each([
   ["wiki", { authorizedParties: ["ci"], isSignOn: false }, rejected],
 ])("the azp %j with the rules %j gives %j", (azp, changed, expected) => {
   expect(map({ azp, groups: ["ops"] }, changed)).toEqual(expected);
+});
+
+test.each(["client_id", "cid", "appid"])("the claim %s names the client too", (claim) => {
+  const groupsOf = (client: string, changed = {}) =>
+    map({ [claim]: client, groups: ["ops"] }, changed).groups;
+  expect(groupsOf("wiki")).toEqual([]);
+  expect(groupsOf("wiki", { authorizedParties: ["ci"] })).toEqual([]);
+  expect(groupsOf("wiki", { authorizedParties: ["wiki"] })).toEqual(["group:ops"]);
+  expect(groupsOf("keyhold")).toEqual(["group:ops"]);
 });
 
 const [other, bare] = [newProvider("one"), newProvider("one")];
