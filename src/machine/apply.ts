@@ -22,7 +22,9 @@ import {
 import { countForPolicies } from "./config/policies.ts";
 import { expireRollbacks } from "./config/running-rollbacks.ts";
 import { checkSchemas } from "./config/schema-check.ts";
+import { sweepAccess } from "./identity/access-sweep.ts";
 import { authorize } from "./identity/authorize.ts";
+import { notePastAdmins } from "./identity/first-admin.ts";
 import { expire } from "./leases/expiry.ts";
 import { batchWorkMax } from "./limits.ts";
 import { type Draft, hasLongHistory, newDraft, type ValidatedDraft } from "./state/draft.ts";
@@ -38,7 +40,11 @@ import {
 } from "./state/requests.ts";
 import type { TableWrite, TableWriter } from "./state/tables.ts";
 import { toRevision } from "./types.ts";
-import { idleExpirySinceVersion, stagedKeyRetentionSinceVersion } from "./versions.ts";
+import {
+  firstAdminOnceSinceVersion,
+  idleExpirySinceVersion,
+  stagedKeyRetentionSinceVersion,
+} from "./versions.ts";
 
 /** A committed entry with its commands decoded. */
 export type AppliedEntry = Omit<Entry, "payload"> & {
@@ -124,6 +130,7 @@ function applyPayload(draft: Draft, payload: SinglePayload): Outcome | undefined
   const rollbacksBefore = draft.meta.rollbacks?.length ?? 0;
   if (hasDeadlines(meta) || meta.clusterVersion < idleExpirySinceVersion) expire(draft);
   const outcome = execute(draft, payload);
+  if (meta.accessSweep !== undefined) sweepAccess(draft);
   if (meta.rollouts !== undefined) advanceRollouts(draft);
   if (draft.audited.length > 0) auditChanges(draft);
   if (meta.policies !== undefined) countForPolicies(draft);
@@ -170,7 +177,9 @@ function execute(draft: Draft, payload: SinglePayload): Outcome | undefined {
 function raiseClusterVersion(draft: Draft, version: number): void {
   const hadLongHistory = hasLongHistory(draft);
   const retainedStagedKeys = draft.meta.clusterVersion >= stagedKeyRetentionSinceVersion;
+  const notedAdmins = draft.meta.clusterVersion >= firstAdminOnceSinceVersion;
   draft.meta.clusterVersion = version;
+  if (!notedAdmins && version >= firstAdminOnceSinceVersion) notePastAdmins(draft);
   if (!hadLongHistory && hasLongHistory(draft)) beginLongHistory(draft);
   if (!retainedStagedKeys && version >= stagedKeyRetentionSinceVersion)
     beginStagedKeyRetention(draft);

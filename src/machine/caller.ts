@@ -132,8 +132,11 @@ export const allPermissions: Permissions = { principal: null, grants: [] };
 
 /** Why a caller is denied. It reveals nothing about what exists. */
 export type AccessError =
-  /** Its credential is unknown, wrong, expired or revoked. */
-  | { readonly kind: "unauthenticated" }
+  /**
+   * Its credential is unknown, wrong, expired or revoked. A node adds `expiredAtMs` (Unix time) only
+   * for a credential that it has verified.
+   */
+  | { readonly kind: "unauthenticated"; readonly expiredAtMs?: number }
   /** `name` is the requested name or prefix. */
   | {
       readonly kind: "permissionDenied";

@@ -531,8 +531,11 @@ type ExpectedRoles = { readonly expected?: readonly string[] | null };
 
 /** `created` is false if the name existed already. */
 export type IdentityWritten = { readonly created: boolean };
-/** A valid admin token. It is the command's own if the command created the first admin. */
-export type IdentityBegun = { readonly id: string; readonly label: string | null };
+/**
+ * A valid admin token. It is the command's own if the command created the first admin. `id` is null
+ * if the store has had one, and none is valid any more.
+ */
+export type IdentityBegun = { readonly id: string | null; readonly label: string | null };
 /** The voters that have approved the token, and whether it is valid now. */
 export type IdentityRecovered = {
   readonly approvedBy: readonly NodeId[];

@@ -184,6 +184,10 @@ export const groupsPerPersonMax = 64;
 export const displayNameBytesMax = 120;
 /** Includes expired tokens. A new token that would exceed the limit deletes all of those. */
 export const tokensMax = 10_000;
+/** The work, in rows, after which one entry stops searching for what has lost its access. */
+export const accessSweepWorkMax = 256;
+/** The locks and keys that one renewal checks on leases that have no principal. */
+export const claimedHoldingsMax = 2 * holdingsPerLeaseMax;
 /** UTF-8 bytes of the reason for an override. */
 export const overrideReasonBytesMax = 256;
 /** Keys that the audit record of an override names. The history of its revision has all. */

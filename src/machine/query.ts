@@ -4,7 +4,7 @@ import type { Result } from "../base/result.ts";
 import type { AuditAction, AuditRecord } from "./audit.ts";
 import type { AccessError, Grant, Permission, RoleRecord, TokenRecord } from "./caller.ts";
 import type { ChangeBatch } from "./change.ts";
-import type { CommandError, PurgeTarget, RangeDelete } from "./command.ts";
+import type { CommandError, IdentityBegun, PurgeTarget, RangeDelete } from "./command.ts";
 import type { PastVersion } from "./config/history.ts";
 import type { JobView } from "./jobs/types.ts";
 import type { PolicyRecord } from "./policies.ts";
@@ -162,7 +162,7 @@ export type Query =
       readonly after: string | null;
       readonly limit: number;
     }
-  /** The id and label of a valid admin token, never its secret. */
+  /** The id and label of a valid admin token, never its secret. Null if there never was one. */
   | { readonly kind: "adminToken" }
   /**
    * The audit records with numbers below `before` and above `after`, newest first. Null means no
@@ -358,7 +358,7 @@ export type QueryResults = {
   readonly principalList: Page<PrincipalView>;
   readonly tokenList: Page<TokenView>;
   readonly auditList: Page<AuditView>;
-  readonly adminToken: { readonly id: string; readonly label: string | null } | null;
+  readonly adminToken: IdentityBegun | null;
   readonly self: SelfView;
   readonly permission: { readonly allowed: boolean };
 };

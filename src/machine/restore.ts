@@ -14,6 +14,7 @@ import {
   delayDeadlineKey,
   initialMembersKey,
   keyAfter,
+  lockOfWaiter,
   membershipRequestKey,
   membersKey,
   metaKey,
@@ -84,7 +85,7 @@ function* steps(draft: Draft, store: NewStore): Generator<void, void> {
   // Waits end before leases, so that no lock is handed over.
   for (const [key, record] of rowsOf(tables, "waiters"))
     yield void endWait(draft, {
-      name: key.slice(0, key.lastIndexOf("\u0001")),
+      name: lockOfWaiter(key),
       record,
       reason: "leaseEnded",
     });

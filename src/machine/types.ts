@@ -141,10 +141,11 @@ export type LeaseRecord = {
   readonly owner: string | null;
   /**
    * The principal that created it. To other principals, the lease does not exist. Null if
-   * authentication was off: the first principal with `manage:lease` that renews it becomes its
-   * owner.
+   * authentication was off: the first principal that renews it becomes its owner.
    */
   readonly principal: string | null;
+  /** That principal has been deleted, so the lease can only run out or be ended. */
+  readonly orphaned?: true;
   readonly grantRevision: Revision;
   /**
    * The lock whose hold or waiter owns this lease and ends together with it. That hold or waiter is
@@ -257,6 +258,8 @@ export type WaiterRecord = HoldTerms & {
   readonly requestId: string | null;
   readonly limit?: number;
   readonly set?: WaitingSet;
+  /** Whose roles let it wait (`grantorsOf`). */
+  readonly grantors?: readonly string[];
 };
 
 /** What a waiter for several locks has. See `locks/sets.ts`. */

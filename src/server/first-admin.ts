@@ -1,8 +1,8 @@
 /**
- * Creates the first administrator of a cluster that requires authentication. Unless the operator
- * supplies a token, each node writes one to its data directory and proposes it. The first proposal
- * wins; the other nodes delete their files and log where the winner's is. No log contains the
- * token.
+ * Creates the first administrator of a cluster that requires authentication, and has never had an
+ * administrator token. Unless the operator supplies a token, each node writes one to its data
+ * directory and proposes it. The first proposal wins; the other nodes delete their files and log
+ * where the winner's is. No log contains the token.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
@@ -11,6 +11,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../base/assert.ts";
 import type { Logger } from "../base/logger.ts";
+import { ok } from "../base/result.ts";
 import {
   digestOf,
   type KeyholdService,
@@ -24,12 +25,9 @@ import { syncPath } from "../storage/durable-writes.ts";
 import { writeNewAsync } from "../system/write-file.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
-import {
-  activationOrigin,
-  readTokenHistory,
-  type TokenHistory,
-  type TokenParts,
-} from "./token-history.ts";
+import { activationOrigin } from "./token-history.ts";
+
+export type TokenParts = { readonly id: string; readonly secret: string };
 
 /** In the data directory. */
 export const adminTokenFile = "admin-token";
@@ -37,17 +35,9 @@ export const adminTokenFile = "admin-token";
 const retryMs = 200;
 const timeoutMs = 5_000;
 
+const noAdminToken = "no administrator token is valid; if you need one, run `keyhold recover`";
 const newTokenCommand =
   'echo "khk_$(openssl rand -hex 6)_$(openssl rand -base64 32 | tr +/ _- | tr -d =)"';
-const replaceAdvice = `Put a new token into the file, and restart the node. Create one with: ${newTokenCommand}`;
-const rejections: Readonly<Record<Exclude<TokenHistory, "unused">, string>> = {
-  ended: `it was revoked or has expired. ${replaceAdvice}`,
-  inUse: `it belongs to a principal that is not an administrator. ${replaceAdvice}`,
-  idUsed: `the cluster has used a token with its ID before. ${replaceAdvice}`,
-  idEnded: `a token with its ID was revoked or has expired. ${replaceAdvice}`,
-  forgotten:
-    "the audit log no longer reaches back far enough to show that it was never revoked. To restore access, restart one node without that setting, which writes a new token to its data directory, or use `keyhold recover`",
-};
 
 /**
  * The token in KEYHOLD_ADMIN_TOKEN_FILE, or undefined without that setting. Throws UnusableKeys.
@@ -76,7 +66,7 @@ export function readSuppliedToken({
 
 export type FirstAdminOptions = {
   readonly suppliedToken?: TokenParts | undefined;
-  readonly service: Pick<KeyholdService, "read" | "execute" | "identify" | "position">;
+  readonly service: Pick<KeyholdService, "read" | "execute" | "identify">;
   readonly nodeId: string;
   readonly dataDir: string;
   readonly logger: Pick<Logger, "info" | "warn">;
@@ -84,7 +74,7 @@ export type FirstAdminOptions = {
   readonly signal: AbortSignal;
 };
 
-/** Retries until an administrator exists, or the node stops. */
+/** Retries until the store has had an administrator, or the node stops. */
 export async function createFirstAdmin(options: FirstAdminOptions): Promise<void> {
   const { suppliedToken, signal } = options;
   const attempt = () =>
@@ -93,31 +83,16 @@ export async function createFirstAdmin(options: FirstAdminOptions): Promise<void
     await delay(retryMs, undefined, { signal }).catch(() => undefined);
 }
 
-/**
- * Returns true when done. The token becomes valid only if the cluster has no administrator token,
- * and has never used this one, so that a restart does not undo a revocation or an expiry.
- */
+/** Returns true when done. */
 async function trySupplied(
   { id, secret }: TokenParts,
-  { service, dataDir, logger }: FirstAdminOptions,
+  { service, logger }: FirstAdminOptions,
 ): Promise<boolean> {
-  const found = await readAdmin(service);
-  if (!found.ok) return false;
-  if (found.value === null) {
-    const token = { id, digest: digestOf(secret) };
-    const history = await readTokenHistory({ service, dataDir }, token);
-    if (history === undefined) return false;
-    if (history !== "unused") {
-      // Another node may have activated the same token since the first read.
-      const again = await readAdmin(service);
-      if (!again.ok || again.value !== null) return false;
-      logger.warn(
-        { tokenId: id },
-        `no administrator token is valid, and the token in KEYHOLD_ADMIN_TOKEN_FILE is ignored, because ${rejections[history]}`,
-      );
-      return true;
-    }
-    if (!(await activate(service, token, "KEYHOLD_ADMIN_TOKEN_FILE")).ok) return false;
+  const admin = await begin(service, { id, secret }, "KEYHOLD_ADMIN_TOKEN_FILE");
+  if (!admin.ok) return false;
+  if (admin.value.id === null) {
+    logger.warn({}, `${noAdminToken}. KEYHOLD_ADMIN_TOKEN_FILE applies only to a new cluster`);
+    return true;
   }
   const identified = await service.identify(tokenText(id, secret), { timeoutMs });
   if (identified.ok) return true;
@@ -129,11 +104,19 @@ async function trySupplied(
   return true;
 }
 
-function activate(
+/**
+ * Makes the token the first administrator's, unless the store has had one. Below cluster version 15,
+ * apply does not check that, so the read does.
+ */
+async function begin(
   service: FirstAdminOptions["service"],
-  token: { readonly id: string; readonly digest: string },
+  { id, secret }: TokenParts,
   label: string,
 ) {
+  const found = await readAdmin(service);
+  if (!found.ok) return found;
+  if (found.value !== null) return ok(found.value);
+  const token = { id, digest: digestOf(secret) };
   return service.execute<"identityBegin">(
     { kind: "identityBegin", ...token, label },
     { caller: thisNode, requestId: null, origin: activationOrigin(token), timeoutMs },
@@ -158,10 +141,10 @@ async function tryGenerated({
   // The token keeps this name until it is known to be valid. A crash leaves it for the next start,
   // because its proposal may still commit.
   const proposedPath = `${path}.proposed`;
-  const isLeftOver = existsSync(proposedPath);
-  if (!isLeftOver) {
+  if (!existsSync(proposedPath)) {
     const found = await readAdmin(service);
     if (!found.ok) return false;
+    if (found.value?.id === null) logger.warn({}, noAdminToken);
     if (found.value !== null) return true;
     // Persist before proposing. If the proposal committed and a crash lost the file, no one could
     // ever authenticate.
@@ -175,26 +158,9 @@ async function tryGenerated({
     await rm(proposedPath);
     return false;
   }
-  if (isLeftOver) {
-    const history = await readTokenHistory(
-      { service, dataDir },
-      {
-        id: parts.id,
-        digest: digestOf(parts.secret),
-      },
-    );
-    if (history === undefined) return false;
-    const found = await readAdmin(service);
-    if (!found.ok) return false;
-    if (history !== "unused" && found.value === null) {
-      // The token may have been valid, and lost its access while this node was down.
-      await rm(proposedPath);
-      return false;
-    }
-  }
   const location = `${nodeId}: ${path}`;
   const label = labelTextError(location) === null ? location : nodeId;
-  const begun = await activate(service, { id: parts.id, digest: digestOf(parts.secret) }, label);
+  const begun = await begin(service, parts, label);
   if (!begun.ok) return false;
   const identified = await service.identify(token, { timeoutMs });
   if (identified.ok) {
@@ -208,10 +174,12 @@ async function tryGenerated({
   }
   if (identified.error.kind !== "unauthenticated") return false;
   await rm(proposedPath);
-  logger.info(
-    { at: begun.value.label },
-    "an administrator already exists; its token was written to the location in `at`",
-  );
+  if (begun.value.id === null) logger.warn({}, noAdminToken);
+  else
+    logger.info(
+      { at: begun.value.label },
+      "an administrator already exists; its token was written to the location in `at`",
+    );
   return true;
 }
 

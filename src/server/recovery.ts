@@ -29,7 +29,7 @@ import {
 } from "../storage/recovery-file.ts";
 import { writeNew } from "../system/write-file.ts";
 import { newSecret } from "./real-ports.ts";
-import { activationOrigin, readTokenHistory } from "./token-history.ts";
+import { activationOrigin, hasEnded } from "./token-history.ts";
 
 /** In the data directory where the token was created. */
 export const recoveredTokenFile = "recovered-token";
@@ -111,7 +111,7 @@ function createToken(
 }
 
 export type RecoveryOptions = {
-  readonly service: Pick<KeyholdService, "execute" | "read" | "position">;
+  readonly service: Pick<KeyholdService, "execute" | "read">;
   readonly nodeId: string;
   readonly dataDir: string;
   readonly logger: { warn(fields: object, message: string): void };
@@ -142,16 +142,17 @@ export async function proposeApproval({
     timeoutMs,
   };
   while (!signal.aborted) {
-    const history = await readTokenHistory({ service, dataDir, logger }, wanted);
+    const isEnded = await hasEnded(service, wanted);
     // Recovery is the last way into a cluster, so only evidence of an ended token stops it.
-    if (history === "ended" || history === "idEnded") {
+    if (isEnded === true) {
       logger.warn(
         { principal: wanted.principal, tokenId: wanted.id },
         "did not approve the administrator token, because a token with its ID was revoked or has expired: run keyhold recover with a new token that has a new ID",
       );
       return removeRecovery(dataDir);
     }
-    const outcome = history && (await service.execute<"identityRecover">(body, options));
+    const outcome =
+      isEnded === undefined ? undefined : await service.execute<"identityRecover">(body, options);
     if (outcome?.ok) {
       const { approvedBy, recovered } = outcome.value;
       const { principal, id } = wanted;

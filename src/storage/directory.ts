@@ -7,7 +7,6 @@
  * - `HIGH-WATER`: a lower bound on the end of the log
  * - `LINEAGE`: the store that has replaced the node's own, or the origin of one that was made offline
  * - `RECOVERY`: a pending request of `keyhold recover`
- * - `TOKEN-RECORDS`: a copy of the audit records that show which administrator tokens were used
  * - `LOCK`: held by the owning process
  * - `DAMAGED`: names a state with a corrupt record, until that state is set aside
  * - `state-00000001/`: the node's state, with log and vote in `log/` and the tables in one LMDB

@@ -310,6 +310,12 @@ export function* changeRequestViews(
   }
 }
 
+/** The staged keys of a staged version's request, as far as its record has them. */
+export function stagedKeysOf(tables: TableReader, staged: ConfigRecord): readonly string[] {
+  const rows = rowsIn(tables, changeRequestRowKeys.keys(reviewOf(staged).id));
+  return rows.map(([row]) => stagedRoot + changeRequestRowKeys.parseKey(row));
+}
+
 function headOf(tables: TableReader, id: Revision): ChangeRequestHead | undefined {
   return tables.get("reviews", changeRequestRowKeys.head(id)) as ChangeRequestHead | undefined;
 }

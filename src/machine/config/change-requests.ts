@@ -4,6 +4,7 @@
 
 import { authorOf, type Permissions, principalOf } from "../caller.ts";
 import type { CommandError } from "../command.ts";
+import { isOrphanedVersion } from "../identity/ended-access.ts";
 import { movedKeysNamedMax } from "../limits.ts";
 import { allowedMetadata } from "../metadata.ts";
 import { deletionType, governs, stagedRoot } from "../rule-keys.ts";
@@ -111,6 +112,7 @@ export function withApprovals<Change extends KeyChange>(
     const change = changes.find((other) => other.key === target);
     if (change === undefined || change.key.startsWith(stagedRoot)) continue;
     if (needsWholeChangeRequest(staged) || !isAsStaged(change, staged)) continue;
+    if (isOrphanedVersion(writer.meta, staged)) continue;
     if (!accepts({ key: target, staged, current: change.previous })) continue;
     const review = decided(writer, staged, { state: "approved", reason: null });
     approvals.set(key, review).set(change.key, review);

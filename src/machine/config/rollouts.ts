@@ -4,6 +4,8 @@
  */
 import { at } from "../../base/assert.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
+import { grantorsOf } from "../identity/ended-access.ts";
+import { one } from "../identity/permissions.ts";
 import type { Draft } from "../state/draft.ts";
 import type { ConfigRecord, Rollout } from "../types.ts";
 import type { KeyChange } from "./key-change.ts";
@@ -26,15 +28,20 @@ export function hasUnreachableStep(steps: Rollout["steps"]): boolean {
 }
 
 /** Call it for each change of a key. */
-export function noteRollouts({ meta }: Draft, { key, previous, version }: KeyChange): void {
+export function noteRollouts(draft: Draft, { key, previous, version }: KeyChange): void {
+  const { meta } = draft;
   const { clusterTimeMs } = meta;
+  const { grantors } = meta.rollouts?.find((running) => running.key === key) ?? {};
   if (previous?.rollout !== undefined)
     meta.rollouts = (meta.rollouts ?? []).filter((running) => running.key !== key);
   if (version?.rollout !== undefined) {
     const { steps, step, healthKey } = version.rollout;
     const { forMs } = at(steps, step);
     const deadlineMs = forMs === null ? null : toClusterTimeMs(clusterTimeMs + forMs);
-    meta.rollouts = [...(meta.rollouts ?? []), { key, healthKey, deadlineMs, failed: false }];
+    const by =
+      step === 0 ? grantorsOf(draft, one("config", "write", key)) : grantors && { grantors };
+    const running = { key, healthKey, deadlineMs, failed: false, ...by };
+    meta.rollouts = [...(meta.rollouts ?? []), running];
   }
   if (meta.rollouts?.some(({ healthKey }) => healthKey === key) !== true || isHealthy(version))
     return;

@@ -232,6 +232,11 @@ export function isExpired(
   return expiresAtMs !== null && expiresAtMs <= wallTimeMs;
 }
 
+/** The grants of a principal's own roles. There are none if it does not exist. */
+export function grantsOfPrincipal(tables: TableReader, name: string): readonly Grant[] {
+  return (tables.get("principals", name)?.roles ?? []).flatMap((role) => grantsOf(tables, role));
+}
+
 function grantsOf(tables: TableReader, role: string): readonly Grant[] {
   return role === adminRole ? adminGrants : (tables.get("roles", role)?.grants ?? []);
 }

@@ -4,6 +4,7 @@
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import type { Expiry } from "../change.ts";
 import { mayUseLease } from "../identity/authorize.ts";
+import { isOrphanedLease } from "../identity/ended-access.ts";
 import type { Draft } from "../state/draft.ts";
 import { leaseKey } from "../state/keys.ts";
 import type { TableReader } from "../state/tables.ts";
@@ -25,10 +26,10 @@ export function liveLease(
 }
 
 /**
- * The live lease that a command names. It is also undefined if the caller may not use it, which
- * hides its existence.
+ * The live lease that a command names in order to end it or one of its holds. It is also undefined if
+ * the caller may not use it, which hides its existence.
  */
-export function usableLease(
+export function endableLease(
   { tables, meta, granted }: Draft,
   leaseId: LeaseId,
 ): LeaseRecord | undefined {
@@ -36,9 +37,17 @@ export function usableLease(
   return lease === undefined || !mayUseLease(granted, lease) ? undefined : lease;
 }
 
-/** Whether a waiter still waits: neither its wait nor its lease is due. */
-export function stillWaits(tables: TableReader, waiter: WaiterRecord, now: ClusterTimeMs): boolean {
-  return !isDue(waiter, now) && liveLease(tables, waiter.leaseId, now) !== undefined;
+/** As `endableLease`, for any other use. No caller may use the lease of a deleted principal. */
+export function usableLease(draft: Draft, leaseId: LeaseId): LeaseRecord | undefined {
+  const lease = endableLease(draft, leaseId);
+  return lease === undefined || isOrphanedLease(draft.meta, lease) ? undefined : lease;
+}
+
+/** Whether a waiter still waits: neither its wait nor its lease is due, and its principal exists. */
+export function stillWaits({ tables, meta }: Draft, waiter: WaiterRecord): boolean {
+  if (isDue(waiter, meta.clusterTimeMs)) return false;
+  const lease = liveLease(tables, waiter.leaseId, meta.clusterTimeMs);
+  return lease !== undefined && !isOrphanedLease(meta, lease);
 }
 
 /** Inserts a deadline, and moves the start of expiry's search back if needed. */

@@ -203,10 +203,15 @@ export function yieldLock(
   }
 }
 
-/** Ends a wait that is due, with its reason: the wait's deadline, or the end of its lease. */
+/**
+ * Ends a wait that is over, with its reason: the wait's deadline, the end of its lease, or else the
+ * deletion of its principal.
+ */
 export function endDueWait(draft: Draft, waiter: Waiter): void {
-  const timedOut = isDue(waiter.record, draft.meta.clusterTimeMs);
-  endWait(draft, { ...waiter, reason: timedOut ? "waitTimeout" : "leaseEnded" });
+  const now = draft.meta.clusterTimeMs;
+  const { record } = waiter;
+  const other = liveLease(draft.tables, record.leaseId, now) ? "cancelled" : "leaseEnded";
+  endWait(draft, { ...waiter, reason: isDue(record, now) ? "waitTimeout" : other });
 }
 
 /** Ends the hold or the wait that owns a lease. */

@@ -58,12 +58,7 @@ export function grantAfterDequeue(draft: Draft, name: string, ended: Ticket): vo
     });
     const record = first?.[1];
     // A waiter ahead of the one that left was blocked before, and still is.
-    if (
-      record === undefined ||
-      record.ticket < after ||
-      !stillWaits(draft.tables, record, draft.meta.clusterTimeMs)
-    )
-      return;
+    if (record === undefined || record.ticket < after || !stillWaits(draft, record)) return;
     if (!grantNext(draft, { name, record })) return;
     after = record.ticket;
   }
@@ -113,14 +108,14 @@ const waitersPerRead = 64;
 
 /** The first live waiter from `start` on. */
 function headOf(draft: Draft, name: string, start: Ticket): WaiterRecord | undefined {
-  const { tables, meta } = draft;
+  const { tables } = draft;
   if (readLock(tables, name).queueLength === 0) return undefined;
   let range = waitersOf(name, start);
   for (let limit = 1; ; limit = waitersPerRead) {
     let last: string | undefined;
     let count = 0;
     for (const [key, record] of tables.range("waiters", extended(range, { limit }))) {
-      if (stillWaits(tables, record, meta.clusterTimeMs)) return record;
+      if (stillWaits(draft, record)) return record;
       last = key;
       count += 1;
     }

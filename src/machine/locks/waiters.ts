@@ -2,8 +2,11 @@
 
 import { violated } from "../../base/assert.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
+import type { Permission } from "../caller.ts";
 import type { Change } from "../change.ts";
 import type { LockAcquired } from "../command.ts";
+import { grantorsOf } from "../identity/ended-access.ts";
+import { one } from "../identity/permissions.ts";
 import { putDeadline } from "../leases/due.ts";
 import { addHolding } from "../leases/holdings.ts";
 import { startLease } from "../leases/leases.ts";
@@ -52,6 +55,7 @@ export function enqueue(
     requestId,
     ...storedLimit(limit),
     ...waiter.terms,
+    ...grantorsOf(draft, permissionsToWait({ name, record: waiter.terms })),
   };
   const position = joinQueue(draft, transaction, { name, record });
   if (!ownsLease)
@@ -60,6 +64,15 @@ export function enqueue(
       record: { kind: "waiter", ticket },
     });
   return { kind: "queued", ticket, position, leaseId, ttlMs: ttlMsOf(draft, leaseId) };
+}
+
+export function permissionsToWait(waiter: {
+  readonly name: string;
+  readonly record: Pick<WaiterRecord, "set">;
+}): readonly Permission[] {
+  return (waiter.record.set?.names ?? [waiter.name]).flatMap((name) =>
+    one("lock", "acquire", name),
+  );
 }
 
 /** Stores a waiter at the position of its ticket, and returns the length of the queue. */

@@ -9,6 +9,7 @@ import type { Permissions } from "../caller.ts";
 import type { Guard, HolderCommand } from "../command.ts";
 import { isCompactionPending } from "../config/compaction.ts";
 import { mayUseLease } from "../identity/authorize.ts";
+import { claimsOf } from "../leases/claims.ts";
 import { liveLease } from "../leases/due.ts";
 import { remainingMs } from "../leases/leases.ts";
 import { readLock } from "../locks/locks.ts";
@@ -39,10 +40,11 @@ export function hasTimedWork(meta: MetaRecord): boolean {
   return hasDeadlines(meta) || nextConfigWork(meta) !== undefined;
 }
 
-/** When a rollout, a rollback or a requested compaction next needs an entry. */
+/** When a rollout, a rollback, a requested compaction or a change of access next needs an entry. */
 function nextConfigWork(meta: MetaRecord, skipsCompaction = false): ClusterTimeMs | undefined {
   const { clusterTimeMs, rollouts = [] } = meta;
   let next = !skipsCompaction && isCompactionPending(meta) ? clusterTimeMs : undefined;
+  if (meta.accessSweep !== undefined) next = clusterTimeMs;
   next ??= meta.rollbacks?.[0]?.deadlineMs;
   for (const { deadlineMs } of rollouts)
     if (deadlineMs !== null && (next === undefined || deadlineMs < next)) next = deadlineMs;
@@ -118,8 +120,10 @@ export function hasUsableTarget(
     return lease !== undefined && mayUseLease(granted, lease);
   };
   switch (command.kind) {
-    case "leaseRenew":
-      return command.leaseIds.some(isUsable);
+    case "leaseRenew": {
+      const claim = claimsOf({ tables, meta: readMeta(tables), granted });
+      return command.leaseIds.some((id) => isUsable(id) || claim(id) !== undefined);
+    }
     case "leaseRevoke":
       return isUsable(command.leaseId);
     case "lockRelease": {

@@ -25,6 +25,7 @@ import {
   maySeeLease,
   readable,
 } from "../identity/authorize.ts";
+import { hadAdmin } from "../identity/first-admin.ts";
 import { queryPermissions } from "../identity/permissions.ts";
 import { viewJob } from "../jobs/health.ts";
 import type { JobState } from "../jobs/jobs.ts";
@@ -215,7 +216,10 @@ function dispatchQuery(
     case "auditList":
       return ok(pageOf(auditViews(tables, query), smallPage(tables, query, applied)));
     case "adminToken":
-      return ok(findAdminToken(tables, { wallTimeMs }) ?? null);
+      return ok(
+        findAdminToken(tables, { wallTimeMs }) ??
+          (hadAdmin(tables, readMeta(tables)) ? { id: null, label: null } : null),
+      );
     case "self":
       return ok(viewSelf(tables, caller, granted));
     case "permission":

@@ -231,6 +231,10 @@ export function holdingsOf(leaseId: LeaseId): KeyRange {
 export function waiterKey(name: string, ticket: Ticket): string {
   return `${name}${separator}${fixed(ticket)}`;
 }
+/** The lock's name in a key of `waiters`. */
+export function lockOfWaiter(row: string): string {
+  return row.slice(0, row.lastIndexOf(separator));
+}
 /** The queue of one lock, or what follows the waiter `after` in it. */
 export function waitersOf(name: string, after: Ticket | null = null): KeyRange {
   return {

@@ -54,6 +54,10 @@ export type MetaRecord = {
    * authorized again after it.
    */
   readonly identityIndex: LogIndex;
+  /** An administrator token has existed. Absent before `firstAdminOnceSinceVersion`. */
+  readonly hadAdmin?: true;
+  /** Absent unless a change of access is still being carried out. */
+  readonly accessSweep?: AccessSweep;
   /** When a schema changed last; absent while there never was one. */
   readonly schemasRevision?: Revision;
   /** Absent while there never was one. */
@@ -146,6 +150,19 @@ export type MetaRecord = {
   readonly sharesCountedFrom?: string;
 };
 
+/** The progress of the search for what has lost its access (`access-sweep.ts`). */
+export type AccessSweep = {
+  /** All that such a principal began up to `revision` has lost its access. Oldest first. */
+  readonly deleted: readonly { readonly principal: string; readonly revision: Revision }[];
+  /** How many of them were deleted before this cycle began, and so are done at its end. */
+  readonly covered: number;
+  /** Access has changed again during this cycle, so another one follows. */
+  readonly isRepeated: boolean;
+  /** The index of the current stage, and its next row. */
+  readonly stage: number;
+  readonly from: string;
+};
+
 /** A revision and a Unix time. */
 export type PointInHistory = { readonly revision: Revision; readonly wallTimeMs: number };
 
@@ -211,6 +228,8 @@ export type RunningRollout = {
   readonly healthKey: string | null;
   readonly deadlineMs: ClusterTimeMs | null;
   readonly failed: boolean;
+  /** Whose roles let it start (`grantorsOf`). */
+  readonly grantors?: readonly string[];
 };
 
 /** Until `deadlineMs`, the changes after `revision` are needed by a watcher of `member`. */

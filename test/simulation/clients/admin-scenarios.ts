@@ -204,6 +204,25 @@ export function* withIdentity(random: RandomStream): Scenario {
   yield { kind: "principalLimit", name, leasesMax: random.pick([null, 1]) };
   yield { kind: "tokenCreate", ...token, principal: name, expiresAtMs: null };
   if (random.chance(0.7)) yield { kind: "tokenRevoke", id: name };
+  if (random.chance(0.7)) yield* withLostAccess(name, random);
   yield { kind: "principalDelete", name };
   yield { kind: "roleDelete", name };
+}
+
+/** The principal begins all that its deletion ends. It may lose its role before that. */
+function* withLostAccess(name: string, random: RandomStream): Scenario {
+  const key = `${name}/rolling`;
+  yield { kind: "principalPut", name, roles: ["admin"] };
+  const held = yield make.acquire(name, { ttlMs: 2_000 });
+  yield make.put(key, "1");
+  yield sentBy(name, make.acquire(name, { ttlMs: 2_000, waitMs: 2_000 }));
+  yield sentBy(name, make.rollout(key, "2", { steps: [{ percent: 50, forMs: 200 }] }));
+  yield sentBy(name, make.put(`_staged/${name}/proposed`, "1"));
+  if (random.chance(0.5)) yield { kind: "principalPut", name, roles: [] };
+  else if (held !== undefined && "leaseId" in held) {
+    const grants = [{ kind: "lock", verbs: ["acquire"], exact: name }] as const;
+    yield { kind: "rolePut", name, grants };
+    yield { kind: "principalPut", name, roles: [name] };
+    yield sentBy(name, make.renew(held.leaseId));
+  }
 }

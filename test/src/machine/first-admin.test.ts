@@ -1,5 +1,8 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../../src/machine/command.ts";
+import { hadAdmin } from "../../../src/machine/identity/first-admin.ts";
+import { membersKey } from "../../../src/machine/state/keys.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
 import { MachineFixture } from "./machine-fixture.ts";
 import { NaiveIdentity } from "./naive-identity.ts";
 
@@ -46,14 +49,48 @@ test("the tokens of a non-admin principal named admin do not become admin tokens
   expect(left).toEqual(["new", "other"]);
 });
 
-test("a valid admin token stays in force; an expired one does not", () => {
+test("a valid admin token stays in force, and an expired one gets no successor", () => {
   const ada: CommandBody = { kind: "principalPut", name: "ada", roles: ["admin"] };
   expect(after([ada, token("valid", "ada"), begin("new")])).toEqual({
     outcome: { ok: true, value: { id: "valid", label: "valid" } },
     left: ["valid"],
   });
-  expect(after([ada, token("expired", "ada", 1), begin("new")]).outcome).toEqual({
-    ok: true,
-    value: { id: "new", label: "new" },
+  const expired = [ada, token("expired", "ada", 1)];
+  const outcome = { ok: true, value: { id: null, label: null } };
+  expect(after([...expired, begin("new")])).toEqual({ outcome, left: ["expired"] });
+  const removal = { kind: "principalDelete", name: "ada" } as const;
+  expect(after([...expired, removal, begin("new")])).toEqual({ outcome, left: [] });
+});
+
+test("an administrator that never had a token does not prevent the first one", () => {
+  const group: CommandBody = { kind: "principalPut", name: "group:ops", roles: ["admin"] };
+  expect(after([group, begin("new")]).left).toEqual(["new"]);
+});
+
+describe("a store of cluster version 14", () => {
+  const ada: CommandBody = { kind: "principalPut", name: "ada", roles: ["admin"] };
+  const deleted = [ada, token("old", "ada", 1), { kind: "principalDelete", name: "ada" }];
+
+  test("still replaces an expired token when it applies a command", () => {
+    const fixture = MachineFixture.at(14);
+    for (const body of [ada, token("old", "ada", 1)]) fixture.do(body);
+    expect(fixture.do(begin("new")).id).toBe("new");
+    expect(readMeta(fixture.tables)).not.toHaveProperty("hadAdmin");
+  });
+
+  test.each([
+    ["an expired token", [ada, token("old", "ada", 1)], [], true],
+    ["a deleted administrator, and authentication", deleted, ["authentication"], true],
+    ["authentication, and no principal yet", [], ["authentication"], false],
+    ["no token, and no authentication", [ada], ["encryption"], false],
+  ])("with %s is judged the same before and after the raise", (_, bodies, protections, had) => {
+    const fixture = MachineFixture.at(14);
+    const { tables } = fixture;
+    tables.put("members", membersKey, { voters: ["n1"], votersOutgoing: [], learners: [] });
+    tables.put("nodes", "n1", { instanceId: "i", version: 15, stateBytesMax: 1, protections });
+    for (const body of bodies) fixture.do(body);
+    expect(hadAdmin(tables, readMeta(tables))).toBe(had);
+    fixture.apply({ kind: "clusterVersion", version: 15 });
+    expect(fixture.do(begin("new")).id).toBe(had ? null : "new");
   });
 });

@@ -200,7 +200,18 @@ export class NaiveIdentity {
     return verbs.some((verb) => this.may(caller, { verb, kind, name }));
   }
 
+  #hadAdmin = false;
+
   change(body: CommandBody, wallTimeMs: number): Outcome {
+    const outcome = this.#change(body, wallTimeMs);
+    this.#hadAdmin ||= this.principals.some(
+      ({ name, roles }) =>
+        roles.includes("admin") && this.tokens.some(({ principal }) => principal === name),
+    );
+    return outcome;
+  }
+
+  #change(body: CommandBody, wallTimeMs: number): Outcome {
     switch (body.kind) {
       case "rolePut": {
         if (body.name === "admin") return err({ kind: "roleFixed", role: "admin" });
@@ -263,6 +274,7 @@ export class NaiveIdentity {
         );
         const [found] = valid.sort((a, b) => (a.id < b.id ? -1 : 1));
         if (found !== undefined) return ok({ id: found.id, label: found.label });
+        if (this.#hadAdmin) return ok({ id: null, label: null });
         const { id, digest, label } = body;
         this.principals = [
           ...this.principals.filter(({ name }) => name !== "admin"),

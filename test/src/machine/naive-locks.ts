@@ -50,7 +50,8 @@ export abstract class NaiveLocks extends NaiveStore {
   }
 
   waitIsDue(wait: Wait): boolean {
-    return this.isDue(wait) || this.lease(wait.leaseId) === undefined;
+    const lease = this.lease(wait.leaseId);
+    return this.isDue(wait) || lease === undefined || lease.orphaned === true;
   }
 
   /** Ends a share of what is due. What becomes due meanwhile comes after the rest. */

@@ -17,7 +17,7 @@ import {
 } from "../../../src/machine/types.ts";
 import { NaiveLocks } from "./naive-locks.ts";
 import type { Body, Hold, Lease, Wait } from "./naive-records.ts";
-import { admits, heldBy, optional } from "./naive-records.ts";
+import { admits, byText, heldBy, optional } from "./naive-records.ts";
 
 /** Tests read its fields directly. */
 export class NaiveModel extends NaiveLocks {
@@ -95,13 +95,13 @@ export class NaiveModel extends NaiveLocks {
         return ok({ leaseId: lease.id, ttlMs: body.ttlMs, revision: this.commit() });
       }
       case "leaseRevoke": {
-        const lease = this.usable(body.leaseId);
+        const lease = this.#endable(body.leaseId);
         if (lease === undefined) return err({ kind: "leaseNotFound", leaseId: body.leaseId });
         return ok({ revision: this.endLease(lease, "revoked", "leaseEnded").revision });
       }
       case "leaseRenew": {
         const renewal = (leaseId: LeaseId) => {
-          const lease = this.usable(leaseId);
+          const lease = this.usable(leaseId) ?? this.#claimable(leaseId);
           if (lease === undefined) return { leaseId, ttlMs: null };
           lease.principal ??= this.caller?.name ?? null;
           const { releaseAsked, principal } = lease;
@@ -161,9 +161,48 @@ export class NaiveModel extends NaiveLocks {
           version: body.version,
           stateBytesMax: body.stateBytesMax,
         });
-      default:
-        return this.identity.change(body, this.wallTimeMs);
+      default: {
+        const outcome = this.identity.change(body, this.wallTimeMs);
+        if (outcome.ok && /^(rolePut|principalPut|principalDelete)$/.test(body.kind))
+          this.#endAccess(body.kind === "principalDelete" ? body.name : undefined);
+        return outcome;
+      }
     }
+  }
+
+  /** Ends the waits that are no longer allowed, and all that a deleted principal has begun. */
+  #endAccess(deleted: string | undefined): void {
+    this.caller = null;
+    for (const lease of this.leases) if (lease.principal === deleted) lease.orphaned = true;
+    const inOrder = () =>
+      this.waits.toSorted((a, b) => byText(a.name, b.name) || a.ticket - b.ticket);
+    const isAfter = (one: Wait, { name, ticket }) =>
+      (byText(one.name, name) || one.ticket - ticket) > 0;
+    for (let [wait] = inOrder(); wait !== undefined; ) {
+      const position = { ...wait };
+      const { caller, set, leaseId } = wait;
+      const isAllowed = (set?.names ?? [wait.name]).every((name) =>
+        this.identity.may(caller, { verb: "acquire", kind: "lock", name }),
+      );
+      const lease = this.lease(leaseId);
+      if (lease !== undefined && (lease.orphaned || !isAllowed)) this.endWait(wait, "cancelled");
+      wait = inOrder().find((one) => isAfter(one, position));
+    }
+    if (deleted !== undefined) this.endWritesOf(deleted);
+  }
+
+  /** A lease without a principal, if it has something and the caller could have made all of it. */
+  #claimable(id: LeaseId): Lease | undefined {
+    const locks = [...this.holds, ...this.waits]
+      .filter(({ leaseId }) => leaseId === id)
+      .flatMap(({ name, set }) => set?.names ?? [name]);
+    const keys = this.keys.filter(({ record }) => record.leaseId === id);
+    const deeds = [
+      ...locks.map((name) => ({ verb: "acquire", kind: "lock", name })),
+      ...keys.map(({ key }) => ({ verb: "write", kind: "config", name: key })),
+    ];
+    const isCovered = deeds.length > 0 && deeds.every((one) => this.identity.may(this.caller, one));
+    return isCovered && this.lease(id)?.principal === null ? this.lease(id) : undefined;
   }
 
   #moveHistory(body: Body<"historyCompact" | "historyPin">): Outcome {
@@ -178,7 +217,7 @@ export class NaiveModel extends NaiveLocks {
     const theirs = [first, ...others].find(
       (one) => one?.fence === body.fence && one.leaseId === body.leaseId,
     );
-    if (theirs === undefined || this.usable(body.leaseId) === undefined)
+    if (theirs === undefined || this.#endable(body.leaseId) === undefined)
       return err({ kind: "notHolder", fence: first === undefined ? null : toFence(first.fence) });
     if (body.kind === "lockProclaim")
       return ok({ revision: this.#update(theirs, { owner: body.owner }) });
@@ -237,6 +276,7 @@ export class NaiveModel extends NaiveLocks {
       deadlineMs,
       owner,
       requestId,
+      caller: this.caller,
       limit: 1,
       set,
     });
@@ -329,6 +369,7 @@ export class NaiveModel extends NaiveLocks {
     const entered = holders.find(
       (one) =>
         one.reentryKey === reentryKey &&
+        !this.lease(one.leaseId)?.orphaned &&
         this.lease(one.leaseId)?.principal === (this.caller?.name ?? null),
     );
     if (entered !== undefined) return this.#enter(entered, body);
@@ -361,6 +402,7 @@ export class NaiveModel extends NaiveLocks {
       deadlineMs: this.nowMs + body.waitMs,
       owner,
       requestId,
+      caller: this.caller,
       limit,
       ...optional(body),
     });
@@ -377,6 +419,10 @@ export class NaiveModel extends NaiveLocks {
 
   /** The lease, if the command that runs may use it. */
   protected usable(id: LeaseId): Lease | undefined {
+    return this.lease(id)?.orphaned ? undefined : this.#endable(id);
+  }
+
+  #endable(id: LeaseId): Lease | undefined {
     const lease = this.lease(id);
     const isOwn = this.caller === null || lease?.principal === this.caller.name;
     return isOwn || this.identity.may(this.caller, { verb: "manage", kind: "lease", name: "" })

@@ -1,4 +1,5 @@
 /** The naive model's records: plain objects in arrays. */
+import type { PrincipalCaller } from "../../../src/machine/caller.ts";
 import type {
   CommandBody,
   CommandError,
@@ -25,6 +26,8 @@ export type Lease = {
   owner: string | null;
   /** Whose it is. */
   principal: string | null;
+  /** That principal has been deleted. */
+  orphaned?: true;
   ownedByLock: string | null;
   ending: LeaseEnding | null;
   releaseAsked?: ReleaseAsked;
@@ -45,6 +48,8 @@ export type Hold = Terms & {
 };
 /** A queue position in the naive model. */
 export type Wait = Terms & {
+  /** Who has queued it. */
+  caller: PrincipalCaller | null;
   name: string;
   ticket: number;
   leaseId: LeaseId;

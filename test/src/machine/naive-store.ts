@@ -22,6 +22,8 @@ const hasCondition = (body: Pick<Body<"configPut">, "precondition" | "guard">) =
 const saysTrue = (record: ConfigRecord | undefined) =>
   new TextDecoder().decode(record?.value) === "true";
 
+const lostAccess = { author: null, comment: "rollout aborted: its author has lost access" };
+
 /** What all of the model changes. */
 export abstract class NaiveStore {
   nowMs = 0;
@@ -39,6 +41,8 @@ export abstract class NaiveStore {
   readonly identity = new NaiveIdentity();
   readonly retention = new NaiveRetention();
   protected open: Change[] = [];
+  /** Who has started each key's last rollout. */
+  readonly #starters = new Map<string, PrincipalCaller | null>();
   readonly #bases = new Map<string, number | undefined>();
 
   /** The lease, if it is there and not due. */
@@ -103,10 +107,10 @@ export abstract class NaiveStore {
     if (healthKey !== null && !saysTrue(this.settledKey(healthKey)))
       return err({ kind: "rolloutUnhealthy", healthKey });
     const news = { comment, author: this.caller?.name ?? null, rollout: { ...plan, step: 0 } };
-    return (
-      this.#breach({ key, version: { ...old, ...news }, isConditional: hasCondition(body) }) ??
-      this.#rewrite(key, news)
-    );
+    const wanted = { key, version: { ...old, ...news }, isConditional: hasCondition(body) };
+    const outcome = this.#breach(wanted) ?? this.#rewrite(key, news);
+    if (outcome.ok) this.#starters.set(key, this.caller);
+    return outcome;
   }
 
   protected endRollout({ key, outcome, ...body }: Body<"rolloutEnd">): Outcome {
@@ -134,7 +138,10 @@ export abstract class NaiveStore {
       this.rollouts.find(({ deadlineMs }) => deadlineMs <= this.nowMs);
     const rollout = due && this.#withoutFailedRollout(due.key)?.rollout;
     if (due === undefined || rollout === undefined) return;
-    if (protectedBy(this.keys, due.key) !== undefined)
+    const starter = this.#starters.get(due.key) ?? null;
+    if (!this.identity.may(starter, { verb: "write", kind: "config", name: due.key }))
+      this.#rewrite(due.key, lostAccess);
+    else if (protectedBy(this.keys, due.key) !== undefined)
       this.#rewrite(due.key, {
         author: null,
         comment: "rollout aborted: its key needs approvals now",
@@ -142,6 +149,20 @@ export abstract class NaiveStore {
     else if (rollout.step === rollout.steps.length - 1)
       this.#rewrite(due.key, { value: rollout.value, contentType: "application/json" });
     else this.#rewrite(due.key, { rollout: { ...rollout, step: rollout.step + 1 } });
+  }
+
+  /** Aborts the rollouts of a deleted principal, and withdraws its staged changes. */
+  protected endWritesOf(principal: string): void {
+    const own = this.keys
+      .filter(({ record }) => record.author === principal)
+      .sort((a, b) => byText(a.key, b.key));
+    for (const { key, record } of own)
+      if (record.rollout !== undefined && this.settledKey(key)) this.#rewrite(key, lostAccess);
+    for (const { key, record } of own.filter((one) => one.key.startsWith("_staged/"))) {
+      const review = { ...this.#review(record, "withdrawn"), reason: "its proposer was deleted" };
+      this.removeKey(key, "deleted", review);
+      this.commit();
+    }
   }
 
   #withoutFailedRollout(key: string): ConfigRecord | undefined {

@@ -1,5 +1,5 @@
 /** What a starting node does with a supplied or approved token, on the real state machine. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { err, ok } from "../../../src/base/result.ts";
@@ -8,14 +8,9 @@ import { restoreState } from "../../../src/machine/restore.ts";
 import { membersKey } from "../../../src/machine/state/keys.ts";
 import { createFirstAdmin } from "../../../src/server/first-admin.ts";
 import { proposeApproval } from "../../../src/server/recovery.ts";
-import {
-  activationOrigin,
-  copyTokenRecords,
-  readTokenHistory,
-} from "../../../src/server/token-history.ts";
+import { activationOrigin } from "../../../src/server/token-history.ts";
 import { digestOf, partsOfToken, thisNode, tokenText } from "../../../src/service/service.ts";
 import { writeRecovery } from "../../../src/storage/recovery-file.ts";
-import { isFullSize, sizedRows } from "../../kit/size.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
 import { MachineFixture } from "../machine/machine-fixture.ts";
 
@@ -32,9 +27,7 @@ class Cluster {
   readonly warnings: string[] = [];
   /** Releases before 1.1.0 send no origin. */
   sendsOrigin = true;
-  storeId = "s1";
   readonly service = {
-    position: () => ({ storeId: this.storeId }),
     read: async (query) =>
       runQuery(this.machine.tables, query, {
         caller: thisNode,
@@ -99,10 +92,6 @@ class Cluster {
     this.machine.do(ending);
     this.machine.advance(1);
   }
-
-  addRecords(count: number): void {
-    for (let i = 0; i < count; i++) this.machine.do({ kind: "rolePut", name: "r", grants: [] });
-  }
 }
 
 const revoke = { kind: "tokenRevoke", id: old.id };
@@ -124,7 +113,7 @@ describe.each(["start", "recover", "create"])("a token that became valid by %s",
 
         await cluster.start(old);
         expect(cluster.isAdmin(old)).toBe(false);
-        expect(cluster.warnings.at(-1)).toContain("Put a new token into the file");
+        expect(cluster.warnings.at(-1)).toContain("keyhold recover");
         // A token whose principal has only lost the role is still valid.
         if (ending.kind !== "principalPut") await cluster.recover(old);
         expect(cluster.isAdmin(old)).toBe(false);
@@ -141,6 +130,8 @@ describe.each(["start", "recover", "create"])("a token that became valid by %s",
         await cluster.start(old);
         expect(cluster.isAdmin(old)).toBe(false);
         await cluster.start(fresh);
+        expect(cluster.isAdmin(fresh)).toBe(false);
+        await cluster.recover(fresh);
         expect(cluster.isAdmin(fresh)).toBe(true);
       },
     );
@@ -164,7 +155,7 @@ test("an expired token in the file stays expired", async () => {
   cluster.create(old, "admin", cluster.nowMs);
   await cluster.start(old);
   expect(cluster.isAdmin(old)).toBe(false);
-  expect(cluster.warnings).toEqual([expect.stringContaining("has expired")]);
+  expect(cluster.warnings).toEqual([expect.stringContaining("no administrator token is valid")]);
 });
 
 test.each(endings)(
@@ -173,162 +164,48 @@ test.each(endings)(
     const cluster = new Cluster();
     await cluster.start(old);
     cluster.end(ending, { isActor: true });
-    await cluster.start(sameId);
+    await cluster.recover(sameId);
     expect(cluster.isAdmin(sameId)).toBe(true);
     await cluster.recover(old);
     expect(cluster.isAdmin(old)).toBe(false);
-    cluster.end(ending);
+    cluster.end(revoke);
     for (const token of [old, sameId]) {
-      await cluster.start(token);
+      await cluster.recover(token);
       expect(cluster.isAdmin(token)).toBe(false);
     }
   },
 );
 
-test("a token that an earlier release activated is not taken for its predecessor with the same ID", async () => {
-  const cluster = new Cluster();
-  for (const token of [old, sameId]) {
-    await cluster.start(token);
-    cluster.end(revoke);
-    cluster.sendsOrigin = false;
-  }
-  await cluster.start(sameId);
-  expect(cluster.isAdmin(sameId)).toBe(false);
-});
-
-test("a generated token that a crash left behind is replaced if it was revoked", async () => {
-  const cluster = new Cluster();
-  await cluster.start(old);
-  cluster.end(revoke);
-  const path = join(cluster.node.dataDir, "admin-token");
-  writeFileSync(`${path}.proposed`, tokenText(old.id, old.secret));
-  await cluster.start();
-  expect(cluster.isAdmin(old)).toBe(false);
-  expect(cluster.isAdmin(partsOfToken(readFileSync(path, "utf8").trim()))).toBe(true);
-});
-
-test.runIf(isFullSize)(
-  "once the audit log drops records, even while it is read, a node without a copy accepts no token",
-  {
-    timeout: 60_000,
-  },
-  async () => {
-    const cluster = new Cluster();
-    await cluster.start(old);
-    cluster.end(revoke);
-    cluster.addRecords(9_995);
-    expect(await readTokenHistory(cluster.node, old)).toBe("ended");
-    expect(await readTokenHistory(cluster.node, fresh)).toBe("unused");
-    const read = (query) => {
-      if (query.before) cluster.addRecords(10);
-      return cluster.service.read(query);
-    };
-    expect(
-      await readTokenHistory({ ...cluster.node, service: { ...cluster.service, read } }, old),
-    ).toBe("forgotten");
-
-    await cluster.start(old);
-    expect(cluster.isAdmin(old)).toBe(false);
-    expect(cluster.warnings).toEqual([expect.stringContaining("keyhold recover")]);
-    await cluster.recover(fresh);
-    expect(cluster.isAdmin(fresh)).toBe(true);
-  },
-);
-
-test.runIf(isFullSize)(
-  "a node that has copied the records tells unused tokens from ended ones in a full audit log",
-  {
-    timeout: 120_000,
-  },
-  async () => {
-    const cluster = new Cluster();
-    const [earlier, generated] = [tokenOf("earlier", "e"), tokenOf("0123456789abcdez", "g")];
-    cluster.sendsOrigin = false;
-    await cluster.start(earlier);
-    cluster.end({ ...revoke, id: earlier.id });
-    cluster.sendsOrigin = true;
-    await cluster.start(old);
-    cluster.create(generated);
-    cluster.machine.do({ ...revoke, id: generated.id });
-    const [behind, late] = [1, 2].map(() => ({ ...cluster.node, dataDir: memoryDirectory() }));
-    await copyTokenRecords(behind, old);
-    cluster.end(revoke, { isActor: true });
-    cluster.addRecords(1);
-    await copyTokenRecords(cluster.node, old);
-    cluster.addRecords(9_999);
-    for (const node of [cluster.node, late, late]) await copyTokenRecords(node, old);
-
-    const path = join(cluster.node.dataDir, "TOKEN-RECORDS");
-    const text = readFileSync(path, "utf8");
-    expect(JSON.parse(text).body.records.map(({ target }) => target)).toEqual([
-      "",
-      "earlier",
-      "",
-      "",
-    ]);
-    expect(await readTokenHistory(cluster.node, old)).toBe("ended");
-    expect(await readTokenHistory(cluster.node, earlier)).toBe("idEnded");
-    expect(await readTokenHistory(cluster.node, generated)).toBe("forgotten");
-    for (const node of [behind, late])
-      expect(await readTokenHistory(node, fresh)).toBe("forgotten");
-    await cluster.start(sameId);
-    expect(cluster.isAdmin(sameId)).toBe(true);
-
-    writeFileSync(path, text.replace("earlier", "earlies"));
-    expect(await readTokenHistory(cluster.node, earlier)).toBe("forgotten");
-    writeFileSync(path, text);
-    cluster.storeId = "restored";
-    expect(await readTokenHistory(cluster.node, fresh)).toBe("forgotten");
-  },
-);
-
-describe.each(endings)("after $kind for a token that an earlier release activated", (ending) => {
+describe.each([14, 15])("at cluster version %i", (clusterVersion) => {
   test.each([
-    ["accepted if the node had the old one while it was valid", old, true],
-    ["rejected if the node only had a third one", tokenOf("first", "t"), false],
-  ])("a new secret with its ID is %s", async (_, supplied, isAccepted) => {
+    ["with", true],
+    ["without", false],
+  ])("a restart %s a leftover token creates no deleted administrator", async (_, isLeftOver) => {
     const cluster = new Cluster();
-    cluster.sendsOrigin = false;
+    cluster.machine.setMeta({ clusterVersion });
     await cluster.start(old);
-    cluster.sendsOrigin = true;
-    await copyTokenRecords(cluster.node, supplied);
-    cluster.end(ending, { isActor: true });
-    await cluster.start(old);
-    expect(cluster.isAdmin(old)).toBe(false);
-    await cluster.start(sameId);
-    expect(cluster.isAdmin(sameId)).toBe(isAccepted);
+    cluster.end(remove);
+    const { dataDir } = cluster.node;
+    if (isLeftOver)
+      writeFileSync(join(dataDir, "admin-token.proposed"), tokenText(old.id, old.secret));
+    await cluster.start();
+    expect(cluster.machine.tables.get("principals", "admin")).toBeUndefined();
+    expect(readdirSync(dataDir)).toEqual([]);
+    expect(cluster.warnings).toEqual([expect.stringContaining("keyhold recover")]);
   });
 });
 
-test("a valid token of an earlier release does not explain its revoked predecessor", async () => {
+test.each([1, 2])("a recovery does not revive a token if read %i fails", async (failing) => {
   const cluster = new Cluster();
-  const begin = ({ id, digest }) =>
-    cluster.machine.do({ kind: "identityBegin", id, digest, label: "" });
-  begin(old);
+  await cluster.start(old);
   cluster.end(revoke);
-  begin(sameId);
-  await copyTokenRecords(cluster.node, sameId);
-  cluster.end(revoke);
-  expect(await readTokenHistory(cluster.node, old)).toBe("idEnded");
-  expect(await readTokenHistory(cluster.node, sameId)).toBe("ended");
-});
-
-describe.each(["start", "recover"])("%s", (action) => {
-  test.each(sizedRows(1, [1, 2, 3, 4]))(
-    "does not revive a token if read %i fails",
-    async (failing) => {
-      const cluster = new Cluster();
-      await cluster.start(old);
-      cluster.end(revoke);
-      const { read } = cluster.service;
-      let reads = 0;
-      cluster.service.read = async (query) =>
-        ++reads === failing ? err({ kind: "noLeader" }) : read(query);
-      await cluster[action](old);
-      expect(cluster.isAdmin(old)).toBe(false);
-      expect(cluster.warnings).toEqual([expect.stringContaining("was revoked")]);
-    },
-  );
+  const { read } = cluster.service;
+  let reads = 0;
+  cluster.service.read = async (query) =>
+    ++reads === failing ? err({ kind: "noLeader" }) : read(query);
+  await cluster.recover(old);
+  expect(cluster.isAdmin(old)).toBe(false);
+  expect(cluster.warnings).toEqual([expect.stringContaining("was revoked")]);
 });
 
 test("the fingerprint that audit logs hold keeps its format", () => {
@@ -336,14 +213,4 @@ test("the fingerprint that audit logs hold keeps its format", () => {
     address: "local",
     requestId: "token-47DEQpj8HBSa-_TI-ungWv48Bz-pBQUDe",
   });
-});
-
-test("with an unreadable TOKEN-RECORDS, a recovery warns, and goes by the audit log", async () => {
-  const cluster = new Cluster();
-  await cluster.start(old);
-  cluster.end(revoke);
-  mkdirSync(join(cluster.node.dataDir, "TOKEN-RECORDS"));
-  for (const token of [old, fresh]) await cluster.recover(token);
-  expect([cluster.isAdmin(old), cluster.isAdmin(fresh)]).toEqual([false, true]);
-  expect(cluster.warnings).toContainEqual(expect.stringContaining("audit log alone"));
 });

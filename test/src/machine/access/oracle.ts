@@ -10,7 +10,7 @@ import {
   type ResourceKind,
   type Verb,
 } from "../../../../src/machine/caller.ts";
-import type { Change, WatchTarget } from "../../../../src/machine/change.ts";
+import type { Change, ChangeBatch, WatchTarget } from "../../../../src/machine/change.ts";
 import type { CommandBody, Outcome } from "../../../../src/machine/command.ts";
 import { definitionOf, keysPut, writesOf } from "../../../../src/machine/commands/table.ts";
 import { authorize, visibleTargets } from "../../../../src/machine/identity/authorize.ts";
@@ -35,6 +35,9 @@ import {
   protectedPrefix,
   protections,
   retainedPrefix,
+  spareAwaited,
+  spareRolling,
+  spareStaged,
   usedNames,
   type World,
 } from "./world.ts";
@@ -148,7 +151,8 @@ class Judge {
     }
     const command = { request: null, caller: me, body: attempt.body };
     const entry = this.#world.fixture.entry({ kind: "command", command });
-    const { outcome, batches } = at(applyEntries(tables, [entry]), 0);
+    const { outcome, batches: all } = at(applyEntries(tables, [entry]), 0);
+    const batches = outcome.ok ? this.#withoutEndedAccess(attempt.body, all) : all;
     this.#command(
       attempt.body,
       outcome,
@@ -158,6 +162,22 @@ class Judge {
     for (const { changes } of batches)
       for (const change of changes) checkDeclared(attempt.body, change);
     return outcome;
+  }
+
+  /** A change of identity must end what `spare` may no longer do, and nothing else. */
+  #withoutEndedAccess(body: CommandBody, batches: readonly ChangeBatch[]): readonly ChangeBatch[] {
+    if (!/^(rolePut|principalPut|principalDelete)$/.test(body.kind)) return batches;
+    const ended = batches
+      .flatMap(({ changes }) => changes)
+      .map(
+        ({ kind, key, name, leaseId }) =>
+          `${kind} ${key ?? name ?? this.#leaseOf(leaseId).principal}`,
+      );
+    const expected = [`lockDequeued ${spareAwaited}`, "leaseEnded spare"];
+    if (body.kind === "principalDelete")
+      expected.push(`configPut ${spareRolling}`, `configDeleted ${spareStaged}`);
+    check(`${ended}` === `${expected}`, `a change of identity made ${ended}`);
+    return [];
   }
 
   /** Checks the effects that no change reports. */
@@ -223,10 +243,7 @@ class Judge {
       );
     if (body.kind === "leaseRenew" && outcome.ok && "renewals" in outcome.value) {
       for (const { leaseId, ttlMs } of outcome.value.renewals)
-        check(
-          (ttlMs !== null) === this.#isMine(this.#leaseOf(leaseId)),
-          `renewed ${leaseId}: ${ttlMs}`,
-        );
+        check((ttlMs !== null) === this.#mayRenew(leaseId), `renewed ${leaseId}: ${ttlMs}`);
     }
     this.#checkTold(outcome);
   }
@@ -322,7 +339,10 @@ class Judge {
         const stays =
           leaseId === null || leaseId === this.#before.get("config", change.key)?.leaseId;
         const isTied =
-          stays || (this.#isMine(this.#leaseOf(leaseId)) && this.#mayEndKey(change.key));
+          stays ||
+          (this.#isMine(this.#leaseOf(leaseId)) &&
+            !this.#leaseOf(leaseId).orphaned &&
+            this.#mayEndKey(change.key));
         return (
           this.#may("write", "config", change.key) &&
           isTied &&
@@ -560,6 +580,22 @@ class Judge {
     return (
       this.#isMine(lease) ||
       (lease.ownedByLock !== null && this.#may("break", "lock", lease.ownedByLock))
+    );
+  }
+
+  /** A lease without a principal must have a lock or a key, and the caller must cover them all. */
+  #mayRenew(leaseId: LeaseId): boolean {
+    const lease = this.#leaseOf(leaseId);
+    if (lease.orphaned) return false;
+    if (this.#isMine(lease) || lease.principal !== null) return this.#isMine(lease);
+    const keys = names.filter((key) => this.#before.get("config", key)?.leaseId === leaseId);
+    const locks = names.filter((name) =>
+      this.#before.get("locks", name)?.holders.some((hold) => hold.leaseId === leaseId),
+    );
+    return (
+      keys.length + locks.length > 0 &&
+      keys.every((key) => this.#may("write", "config", key)) &&
+      locks.every((name) => this.#may("acquire", "lock", name))
     );
   }
 

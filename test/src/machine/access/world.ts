@@ -1,6 +1,6 @@
 /** The state in which every attempt is made. Each kind of request must be able to succeed in it. */
 import type { PrincipalCaller } from "../../../../src/machine/caller.ts";
-import { metaKey } from "../../../../src/machine/state/keys.ts";
+import { leaseKey, metaKey } from "../../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../../src/machine/state/meta.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
 import { MachineFixture, make } from "../machine-fixture.ts";
@@ -42,6 +42,12 @@ export const protections = {
 };
 /** A change request by `other` would remove the masking. */
 const stagedPolicy = "_staged/_policies/z";
+/** Locks and a key on leases that have no principal. */
+const [unownedKey, ...unowned] = ["ab/5", "a/5", "a/b/5"];
+/** A lock that an earlier principal named `me` holds. */
+const orphaned = "a/6";
+/** The lock that `spare` waits for, the key with its rollout, and its staged change. */
+export const [spareAwaited, spareRolling, spareStaged] = [unowned[0], "a/7", "_staged/a/7"];
 /** Names of keys, locks and jobs. Nothing has the last two. */
 export const names = [
   ...usedNames,
@@ -52,6 +58,11 @@ export const names = [
   ...running,
   ...Object.keys(protections),
   stagedPolicy,
+  unownedKey,
+  ...unowned,
+  orphaned,
+  spareRolling,
+  spareStaged,
   "a/0",
   "b/0",
 ];
@@ -135,9 +146,37 @@ export function createWorld() {
   for (const [key, policy] of Object.entries(protections))
     fixture.do(make.put(key, JSON.stringify(policy)));
 
+  // Leases from before authentication was on: with nothing, with a lock, and with a lock and a key.
+  fixture.caller = null;
+  leases.push(fixture.do(make.lease(ttlMs)).leaseId);
+  for (const name of unowned) {
+    const { leaseId } = fixture.do(make.acquire(name, { ttlMs, owner: `holder of ${name}` }));
+    leases.push(leaseId);
+  }
+  fixture.do(make.put(unownedKey, `value of ${unownedKey}`, { lease: leases.at(-1) }));
+
+  // What the deletion of `spare` ends.
+  fixture.tables.put("principals", "spare", { roles: ["admin"] });
+  fixture.caller = { ...me, name: "spare" };
+  fixture.do(
+    make.acquire(spareAwaited, { ttlMs, waitMs: ttlMs, owner: `waiter for ${spareAwaited}` }),
+  );
+  fixture.do(make.add(spareRolling, 1));
+  fixture.do(make.rollout(spareRolling, "2"));
+  fixture.do(make.put(spareStaged, `value of ${spareStaged}`));
+
+  // Deleting `me` would end its other leases too, so this one is marked as a sweep would mark it.
+  fixture.caller = me;
+  const orphan = fixture.do(make.acquire(orphaned, { ttlMs, owner: `holder of ${orphaned}` }));
+  const row = leaseKey(orphan.leaseId);
+  fixture.tables.put("leases", row, { ...fixture.tables.get("leases", row), orphaned: true });
+  leases.push(orphan.leaseId);
+
   // Each attempt sets the grants of this role.
   fixture.caller = null;
   fixture.do({ kind: "principalPut", name: "me", roles: ["tried"] });
+  // No command takes the role away, so the wait of `spare` lasts until an attempt changes a role.
+  fixture.tables.put("principals", "spare", { roles: [] });
   // The other policies have no keys of their own that lists would show.
   const rules = {
     [protectedPrefix]: protections["_policies/b/"],
