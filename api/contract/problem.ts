@@ -64,13 +64,15 @@ const otherCauses: Readonly<Record<string, string>> = {
 };
 
 /**
- * The errors of the service. Authentication errors do not reveal what is wrong with a token, nor
- * whether a forbidden name exists.
+ * The errors of the service. Authentication errors do not reveal whether a token or a forbidden name
+ * exists. Only the holder of a genuine token learns that it has expired.
  */
 export const serviceErrors: Table<ServiceError> = {
-  unauthenticated: define("unauthenticated", () => ({
+  unauthenticated: define("unauthenticated", ({ expiredAtMs }) => ({
     detail:
-      "Send a valid token as Authorization: Bearer khk_... An administrator can create one with `keyhold token create`. If a JWT was rejected, the node's log has the reason.",
+      expiredAtMs !== undefined
+        ? `The token expired at ${new Date(expiredAtMs).toISOString()}. Send a new one.`
+        : "Send a valid token as Authorization: Bearer khk_... An administrator can create one with `keyhold token create`. If a JWT was rejected, the node's log has the reason.",
     headers: ["WWW-Authenticate", "Bearer"],
   })),
   permissionDenied: define("permission_denied", (error) => {

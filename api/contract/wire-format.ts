@@ -11,6 +11,7 @@ import type {
   ConfigRecord,
   JobPause,
   JobView,
+  KeyholdService,
   NodeStatus,
   PastVersion,
   ReadinessCheck,
@@ -239,6 +240,21 @@ export function clusterShape(
     clusterRequires: status.requires,
     version,
   };
+}
+
+const expiringTokensShownMax = 20;
+
+export function expiringTokensShape(
+  tokens: ReturnType<KeyholdService["expiringTokens"]>,
+  { showsNames }: { readonly showsNames: boolean },
+): Pick<Schemas["ClusterStatus"], "expiringTokens"> {
+  const expiringTokens = tokens
+    .slice(0, expiringTokensShownMax)
+    .map(({ expiresAtMs, ...names }) => ({
+      expiresAt: new Date(expiresAtMs).toISOString(),
+      ...(showsNames && names),
+    }));
+  return tokens.length === 0 ? {} : { expiringTokens };
 }
 
 export function memberShape(member: NodeStatus["members"][number]): Schemas["Member"] {

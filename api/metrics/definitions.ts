@@ -211,6 +211,9 @@ export const metricGroups = {
     keyhold_peer_refused_total: counter("Requests rejected on the peer port"),
     keyhold_peer_crowded_out_total: counter("Unauthenticated connections closed on the peer port"),
     keyhold_peer_messages_refused_total: counter("Raft messages from peers that failed validation"),
+    keyhold_tokens_expiring: gauge(
+      "Tokens in use on this node that expire within 14 days, or have expired",
+    ),
     keyhold_certificate_days_left: gauge(
       "Days until the first of this node's certificates expires; NaN without TLS",
     ),

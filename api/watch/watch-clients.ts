@@ -86,7 +86,10 @@ function createWatchClients(context: WatchContext): WatchClients {
       const { session, writer, calls } = client;
       clients.add(client);
       const unlist = context.connected.add({
-        caller: connection.caller,
+        // Calls carry a token that has rotated since the handshake.
+        get caller() {
+          return calls?.caller ?? connection.caller;
+        },
         address: connection.peer,
         transport: handshake === undefined ? "stream" : "socket",
         introduction: connection.introduction,
@@ -231,7 +234,7 @@ function createClient(
     },
     closeIfUnauthenticated(nowMs) {
       unauthenticatedSinceMs =
-        isValid(caller) || isValid(calls?.caller ?? caller)
+        isValid(calls?.caller ?? caller) || isValid(caller)
           ? undefined
           : (unauthenticatedSinceMs ?? nowMs);
       if (nowMs - (unauthenticatedSinceMs ?? nowMs) >= context.limits.watch.unauthenticatedMsMax)

@@ -309,6 +309,17 @@ groups:
           summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} has a certificate with {{ $value }} days left.'
           runbook: docs/operations/troubleshooting.md#a-certificate-expires
 
+      - alert: KeyholdTokenExpiring
+        expr: |
+          (keyhold_tokens_expiring > 0)
+          * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.cluster_id }} has clients whose tokens expire within 14 days.'
+          runbook: docs/operations/troubleshooting.md#a-token-expires
+
       - alert: KeyholdBackupOverdue
         expr: |
           abs(time() - max by (namespace, cluster_id) (

@@ -43,6 +43,7 @@ export function gaugesOf({
     { name: "keyhold_locks", value: () => storage.rowCount("locks") },
     { name: "keyhold_lock_waiters", value: () => storage.rowCount("waiters") },
     { name: "keyhold_leases", value: () => storage.rowCount("leases") },
+    { name: "keyhold_tokens_expiring", value: () => service.expiringTokens().length },
     { name: "keyhold_log_fsync_duration_seconds", value: () => storage.logWriteSeconds },
     { name: "keyhold_storage_bytes", value: () => storage.usage().bytes },
     { name: "keyhold_storage_used_bytes", value: () => storage.usage().usedBytes },

@@ -477,6 +477,9 @@ export class KeyholdNode implements KeyholdService {
   readonly permissionsOf: KeyholdService["permissionsOf"] = (caller) =>
     this.#authorizer.granted(caller, []);
 
+  readonly expiringTokens: KeyholdService["expiringTokens"] = () =>
+    this.#authorizer.expiringTokens();
+
   readonly isNoOp: KeyholdService["isNoOp"] = (command, caller) =>
     this.#authorizer.isNoOp(command, caller);
 

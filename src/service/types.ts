@@ -34,6 +34,7 @@ import type { LeadershipTransferResult } from "../replica/leadership-transfers.t
 import type { ChangeResult } from "../replica/membership-changes.ts";
 import type { ForeignPeer } from "../replica/ports.ts";
 import type { TransferProgress } from "../replica/snapshots/snapshot-transfer.ts";
+import type { ExpiringToken } from "./expiring-tokens.ts";
 import type { OverloadLimit } from "./pending-limits.ts";
 import type { Break, HoldName } from "./reads/broken-holds.ts";
 
@@ -466,6 +467,8 @@ export interface KeyholdService {
    * again.
    */
   permissionsOf(caller: Caller): Result<Permissions, AccessError>;
+  /** The tokens that are in use on this node, and expire within 14 days or have expired. */
+  expiringTokens(): readonly ExpiringToken[];
   /**
    * Whether a command names no lease, hold or ticket that the caller may use, according to this
    * node's state. Returns false if the caller's credential is no longer valid, because such a

@@ -64,6 +64,7 @@ const healthy = {
   keyhold_foreign_peers: "0+0x20 1 1 1 0+0x36",
   keyhold_backup_rival_stores: "0+0x20 1 1 1 0+0x36",
   keyhold_certificate_days_left: constant(14),
+  keyhold_tokens_expiring: constant(0),
   'keyhold_jobs{health="ok"}': constant(5),
   'keyhold_jobs{health="failing"}': "0+0x20 1 1 1 0+0x36",
   keyhold_clients_rejecting: "0+0x20 1 1 1 0+0x36",
@@ -161,6 +162,7 @@ const cases: Case[] = [
   },
   onNode("KeyholdForeignPeer", { keyhold_foreign_peers: constant(1) }),
   { n1: { keyhold_backup_rival_stores: constant(1) }, fires: { KeyholdRivalStore: [""] } },
+  onNode("KeyholdTokenExpiring", { keyhold_tokens_expiring: constant(1) }),
   onNode("KeyholdCertificateExpiring", { keyhold_certificate_days_left: constant(0) }),
   onCluster("KeyholdBackupOverdue", { keyhold_backup_last_success_timestamp_seconds: constant(0) }),
   onCluster("KeyholdBackupOverdue", {

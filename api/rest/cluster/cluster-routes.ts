@@ -2,6 +2,7 @@ import { err, ok } from "../../../src/base/result.ts";
 import {
   type AccessError,
   type Caller,
+  covers,
   type MembershipChange,
   type NodeStatus,
   toNodeId,
@@ -14,7 +15,12 @@ import {
   membershipProblem,
   transferProblem,
 } from "../../contract/problem.ts";
-import { clusterShape, memberShape, type NodeFacts } from "../../contract/wire-format.ts";
+import {
+  clusterShape,
+  expiringTokensShape,
+  memberShape,
+  type NodeFacts,
+} from "../../contract/wire-format.ts";
 import type { Diagnostics, RouteContext } from "../../http/context.ts";
 import { originOf, traceIdOf } from "../../http/request-headers.ts";
 import { fail, json, type RouteResult } from "../../operations/handler.ts";
@@ -34,7 +40,14 @@ export function bindClusterRoutes(router: Router, context: Context, facts: NodeF
     "getCluster",
     ({ caller }) => {
       const status = statusFor(caller);
-      return status.ok ? json(clusterShape(status.value, facts)) : status;
+      if (!status.ok) return status;
+      const granted = context.service.permissionsOf(caller);
+      const showsNames =
+        granted.ok && covers(granted.value, { kind: "identity", verb: "read", prefix: "" });
+      return json({
+        ...clusterShape(status.value, facts),
+        ...expiringTokensShape(context.service.expiringTokens(), { showsNames }),
+      });
     },
     { backpressure: "none" },
   );

@@ -3,7 +3,7 @@
 import { limitIn } from "../../../src/base/reached-limit.ts";
 import type { MemberStatus } from "../../../src/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { clusterShape, type NodeFacts } from "../../contract/wire-format.ts";
+import { clusterShape, expiringTokensShape, type NodeFacts } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";
 
 type MemberReport = Schemas["ClusterNodes"]["nodes"][number];
@@ -49,7 +49,10 @@ async function fetchAll(
   facts: NodeFacts,
   credentials: Credentials,
 ): Promise<readonly MemberReport[]> {
-  const own = clusterShape(context.service.status(), facts);
+  const own = {
+    ...clusterShape(context.service.status(), facts),
+    ...expiringTokensShape(context.service.expiringTokens(), { showsNames: false }),
+  };
   const reports = context.service.status().members.map(async (member): Promise<MemberReport> => {
     const { id, kind, address } = member;
     const found =
@@ -86,7 +89,10 @@ async function fetchStatus(
     const limit = limitIn(body);
     if (response.value.status !== 200) return { status: null, ...(limit && { limit }) };
     const status = body as Schemas["ClusterStatus"];
-    return { status: status.nodeId === id && status.clusterId === clusterId ? status : null };
+    if (status.nodeId !== id || status.clusterId !== clusterId) return { status: null };
+    // Other callers get this result from the cache, and may lack `read:identity`.
+    const expiringTokens = status.expiringTokens?.map(({ expiresAt }) => ({ expiresAt }));
+    return { status: { ...status, ...(expiringTokens && { expiringTokens }) } };
   } catch {
     // The server at that address is not a Keyhold node.
     return { status: null };

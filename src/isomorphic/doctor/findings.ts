@@ -149,6 +149,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       what: `a certificate of ${id} ${(own?.certificateDaysLeft ?? 0) < 0 ? "has expired" : `expires in ${own?.certificateDaysLeft} days`}`,
       help: "replace the certificate files; no restart is needed",
     })),
+    ...tokenFindings(members),
     ...durabilityFindings(view),
     ...warnIf(
       learners.length > 0,
@@ -365,4 +366,22 @@ export function waitingFinding(name: string, cause: string): Finding {
 
 function warnIf(condition: boolean, what: string, help: string): readonly Finding[] {
   return condition ? [{ level: "warning", what, help }] : [];
+}
+
+/** One finding for each token, on however many nodes it is used. */
+function tokenFindings(members: readonly MemberView[]): readonly Finding[] {
+  const tokens = members.flatMap(({ own }) => own?.expiringTokens ?? []);
+  const findings = tokens.map(({ id, principal, expiresAt }): Finding => {
+    const name = id === undefined ? "a token" : `the token ${id} of ${principal}`;
+    const tense = Date.parse(expiresAt) <= Date.now() ? "expired" : "expires";
+    return {
+      level: "warning",
+      what: `${name} is in use, and ${tense} at ${expiresAt}`,
+      help:
+        id === undefined
+          ? "find it with `keyhold token ls`, give its clients a new one, and revoke it"
+          : `give its clients a new one from \`keyhold token create ${principal}\`, then run \`keyhold token revoke ${id}\``,
+    };
+  });
+  return [...new Map(findings.map((one) => [one.what, one])).values()];
 }

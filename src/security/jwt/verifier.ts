@@ -16,7 +16,7 @@ export type JwtPorts = {
 
 /** `overloaded`: this node cannot verify the token now, but another one may. */
 export type JwtError =
-  | { readonly kind: "unauthenticated" }
+  | { readonly kind: "unauthenticated"; readonly expiredAtMs?: number }
   | { readonly kind: "overloaded"; readonly limit: "jwtChecks" | "jwtKeys"; readonly max: number };
 
 type Verdict = Result<JwtIdentity, JwtError>;
@@ -105,7 +105,7 @@ class IssuerVerifier {
         ? await (this.#checks.get(token) ?? this.#begin(token, source))
         : ok(cached);
     return verdict.ok && verdict.value.expiresAtMs <= wallTimeMs()
-      ? this.#reject("it has expired")
+      ? this.#rejectExpired(verdict.value.expiresAtMs)
       : verdict;
   }
 
@@ -167,6 +167,9 @@ class IssuerVerifier {
       this.#addToCache(token, { keys, identity: identity.value });
       return identity;
     } catch (error) {
+      // jose checks the signature first.
+      if (error instanceof errors.JWTExpired)
+        return this.#rejectExpired((error.payload.exp ?? 0) * 1000);
       // An error from outside jose means that a key cannot be imported. The provider may have fixed
       // it since.
       return error instanceof errors.JWKSNoMatchingKey || !(error instanceof errors.JOSEError)
@@ -187,6 +190,11 @@ class IssuerVerifier {
     this.#cacheKeys = keys;
     if (!this.#cache.has(token)) this.#cachedCharacters += token.length;
     this.#cache.set(token, identity);
+  }
+
+  #rejectExpired(expiresAtMs: number): Verdict {
+    this.#ports.onRejected("it has expired", this.rules.issuer);
+    return err({ kind: "unauthenticated", expiredAtMs: Math.max(0, expiresAtMs) });
   }
 
   #reject(why: string): Verdict {
@@ -216,7 +224,6 @@ function keyIdOf(token: string): string | undefined {
 
 /** Avoids the error's own message, which may quote the token's header. */
 function reasonOf(error: unknown): string {
-  if (error instanceof errors.JWTExpired) return "it has expired";
   if (error instanceof errors.JWTClaimValidationFailed)
     return `its claim "${error.claim}" is missing or invalid`;
   if (error instanceof errors.JWSSignatureVerificationFailed) return "its signature is invalid";

@@ -149,6 +149,8 @@ export class FaultyService implements KeyholdService {
 
   permissionsOf: KeyholdService["permissionsOf"] = (caller) => this.#service.permissionsOf(caller);
 
+  expiringTokens: KeyholdService["expiringTokens"] = () => this.#service.expiringTokens();
+
   isNoOp: KeyholdService["isNoOp"] = (command, caller) => this.#service.isNoOp(command, caller);
 
   hasExecuted: KeyholdService["hasExecuted"] = (options) => this.#service.hasExecuted(options);

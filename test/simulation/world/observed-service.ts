@@ -39,6 +39,7 @@ export function observedService(service: KeyholdService, touched: () => void): K
     openSnapshot: (targets, options) => service.openSnapshot(targets, options),
     visibleTargets: (targets, options) => observed(service.visibleTargets(targets, options)),
     identify: (token, options) => observed(service.identify(token, options)),
+    expiringTokens: () => service.expiringTokens(),
     permissionsOf: (caller) => service.permissionsOf(caller),
     isNoOp: (command, caller) => service.isNoOp(command, caller),
     catchUp: (options) => observed(service.catchUp(options)),

@@ -434,6 +434,19 @@ describe("cluster health", () => {
         .map(({ what }) => what)
         .slice(1),
     ).toEqual(["a certificate of n2 expires in 3 days"]);
+    const token = { id: "t1", principal: "web", expiresAt: "2999-01-01T00:00:00.000Z" };
+    const tokensOn = { n1: [token], n2: [{ expiresAt: "2001-01-01T00:00:00.000Z" }, token] };
+    const members = full.members.map((one) => ({
+      ...one,
+      own: { ...status(one.id), expiringTokens: tokensOn[one.id] },
+    }));
+    expect(findingsOf({ ...full, members }, ["http://n1"]).slice(1)).toMatchObject([
+      {
+        level: "warning",
+        what: `the token t1 of web is in use, and expires at ${token.expiresAt}`,
+      },
+      { level: "warning", what: "a token is in use, and expired at 2001-01-01T00:00:00.000Z" },
+    ]);
     expect(findingsOf(nearly, ["http://proxy"]).map(({ what }) => what)).toEqual([
       "3 of 3 voters are reachable: the cluster can tolerate 1 failure",
       "the store is 85% full",

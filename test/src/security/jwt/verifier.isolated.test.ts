@@ -17,6 +17,10 @@ import { standIn } from "../../backup/s3-stand-in.ts";
 import { encoded, newProvider, newVerifier, provider } from "./provider.ts";
 
 const ann = { ok: true, value: { jwtPrincipal: "jwt:ann", expiresAtMs: 4_102_444_800_000 } };
+const expiredAt = (expiredAtMs: number) => ({
+  ok: false,
+  error: { kind: "unauthenticated", expiredAtMs },
+});
 const nobody = { ok: false, error: { kind: "unauthenticated" } };
 const notYet = { ok: false, error: { kind: "overloaded", limit: "jwtKeys", max: 0 } };
 const [forger, next] = [newProvider("one"), newProvider("two")];
@@ -61,7 +65,7 @@ test.each([
 ])("a token with %s is rejected, and the reason is logged", async (_, token, why) => {
   const told: string[] = [];
   expect(await newVerifier({ onRejected: (reason) => told.push(reason) }).verify(token)).toEqual(
-    nobody,
+    why.includes("expired") ? expiredAt(1_000) : nobody,
   );
   expect(told).toEqual([expect.stringContaining(why)]);
 });
@@ -103,7 +107,7 @@ test("a cached token becomes invalid when it expires or its key is removed", asy
   const [short, long] = [provider.tokenOf({ exp: 100 }), provider.tokenOf()];
   expect([(await verifier.verify(short)).ok, await verifier.verify(long)]).toEqual([true, ann]);
   nowMs = 100_000;
-  expect(await verifier.verify(short)).toEqual(nobody);
+  expect(await verifier.verify(short)).toEqual(expiredAt(100_000));
   keys.current = next.keys;
   expect(await verifier.verify(long)).toEqual(nobody);
   expect(await verifier.verify(next.tokenOf())).toEqual(ann);
