@@ -91,7 +91,10 @@ async function trySupplied(
   const admin = await begin(service, { id, secret }, "KEYHOLD_ADMIN_TOKEN_FILE");
   if (!admin.ok) return false;
   if (admin.value.id === null) {
-    logger.warn({}, `${noAdminToken}. KEYHOLD_ADMIN_TOKEN_FILE applies only to a new cluster`);
+    logger.warn(
+      {},
+      `the token in KEYHOLD_ADMIN_TOKEN_FILE is ignored, because the cluster has had an administrator token; ${noAdminToken}`,
+    );
     return true;
   }
   const identified = await service.identify(tokenText(id, secret), { timeoutMs });

@@ -111,6 +111,15 @@ test.each(Object.keys(endings))(
 
     await node.stop();
     writeFileSync(file, fresh);
+    node.start();
+    await expectIgnored(node);
+    expect(await statusOf(fresh)).toBe(401);
+
+    // The Helm chart's `adminToken.recover` runs this before each start.
+    await node.stop();
+    expect(await keyhold(["recover", node.dataDir, "--token-file", file])).toMatchObject({
+      status: 0,
+    });
     await cluster.startAll();
     await until(async () => (await statusOf(fresh)) === 200);
     expect(await statusOf(ended)).toBe(401);

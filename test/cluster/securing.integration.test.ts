@@ -110,7 +110,7 @@ test("the API moves to HTTPS, and no write, hold, queue position or live config 
 test("authentication is turned on, and no write, hold, queue position or live config is lost", async () => {
   await using cluster = await TestCluster.start();
   const endpoints = cluster.urls;
-  const grants = ["read,write:config:billing/*", "read,acquire:lock:billing/*", "manage:lease"];
+  const grants = ["read,write:config:billing/*", "read,acquire:lock:billing/*"];
   await run(endpoints, "token", "create", "me", "--role", "admin");
   await run(endpoints, "role", "set", "billing", ...grants);
   const token = await run(endpoints, "token", "create", "invoices", "--role", "billing");

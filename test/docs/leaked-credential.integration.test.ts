@@ -73,6 +73,7 @@ test.skipIf(!hasJq).each([
     await until(async () => (await owners()).length === 5);
 
     await run(endAccess);
+    const isDeleted = kind !== "token";
     expect(await leaked.config.put("changed", 3)).toMatchObject({
       error: { code: "unauthenticated" },
     });
@@ -80,11 +81,9 @@ test.skipIf(!hasJq).each([
     const left = (await unwrap(admin.leases.list())).items.filter(
       (lease) => lease.principal === name,
     );
-    expect(left.map(({ holdings: [one] }) => `${one.kind} ${one.name}`).sort()).toEqual([
-      "lock granted",
-      "lock held",
-      "waiter awaited",
-    ]);
+    expect(left.map(({ holdings: [one] }) => `${one.kind} ${one.name}`).sort()).toEqual(
+      isDeleted ? ["lock held"] : ["lock granted", "lock held", "waiter awaited"],
+    );
 
     await run(steps.get("leak-leases"));
     expect(await owners()).toEqual(["admin"]);
@@ -95,7 +94,7 @@ test.skipIf(!hasJq).each([
     const changes = await run(steps.get("leak-changes"));
     for (const key of ["changed", "flag", "removed"]) expect(changes).toContain(key);
     expect(changes).not.toContain("untouched");
-    await run("keyhold rollout abort flag");
+    if (!isDeleted) await run("keyhold rollout abort flag");
     expect((await unwrap(admin.config.list({ rolloutsOnly: true }))).items).toEqual([]);
   },
 );

@@ -88,8 +88,8 @@ function DeletePrincipal({ name }: Principal) {
       notice={`Deleted the principal ${name}.`}
     >
       <p>
-        Its tokens are revoked and its watches are closed immediately. Its locks remain until their
-        leases expire.
+        Its tokens, watches, lock waits, rollouts and change requests end immediately. Its locks
+        remain until their leases expire.
       </p>
       {name === self.value?.principal && (
         <p class="violation warn">You are signed in as this principal.</p>

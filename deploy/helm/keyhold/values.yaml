@@ -29,7 +29,7 @@ clusterDomain: cluster.local
 adminToken:
   # A Secret whose key `token` is the first administrator token. Default: a generated one.
   existingSecret: ""
-  # Makes the token in that Secret valid in an existing cluster, after all administrator tokens were lost.
+  # Makes the token in that Secret valid in an existing cluster, after all administrator tokens were lost or have expired.
   recover: false
 
 # See docs/operations/sign-on.md. The provider of single sign-on goes into `settings`.

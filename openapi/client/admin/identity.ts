@@ -135,7 +135,8 @@ export type IdentityClient = {
     options?: WriteOptions,
   ) => CallResult<"limitPrincipal">;
   /**
-   * Deletes a principal and its tokens. Its locks and leased keys remain until their leases expire.
+   * Deletes a principal and its tokens, and ends its lock waits, rollouts and change requests. Its
+   * locks and leased keys remain until their leases expire.
    *
    * @example
    * ```ts

@@ -328,7 +328,7 @@ export function definePrincipal(command: Command): void {
       }),
     );
   withClusterFlags(command.command("rm"), "table")
-    .description("delete a principal and its tokens")
+    .description("delete a principal and its tokens, and end its waits, rollouts and requests")
     .argument("<name>", "principal name")
     .addHelpText("after", examples("keyhold principal rm invoices"))
     .action(

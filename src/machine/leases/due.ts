@@ -7,6 +7,7 @@ import { mayUseLease } from "../identity/authorize.ts";
 import { isOrphanedLease } from "../identity/ended-access.ts";
 import type { Draft } from "../state/draft.ts";
 import { leaseKey } from "../state/keys.ts";
+import type { MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
 import type { LeaseId, LeaseRecord, WaiterRecord } from "../types.ts";
 import { expiredMarkSinceVersion } from "../versions.ts";
@@ -44,7 +45,10 @@ export function usableLease(draft: Draft, leaseId: LeaseId): LeaseRecord | undef
 }
 
 /** Whether a waiter still waits: neither its wait nor its lease is due, and its principal exists. */
-export function stillWaits({ tables, meta }: Draft, waiter: WaiterRecord): boolean {
+export function stillWaits(
+  { tables, meta }: { readonly tables: TableReader; readonly meta: MetaRecord },
+  waiter: WaiterRecord,
+): boolean {
   if (isDue(waiter, meta.clusterTimeMs)) return false;
   const lease = liveLease(tables, waiter.leaseId, meta.clusterTimeMs);
   return lease !== undefined && !isOrphanedLease(meta, lease);

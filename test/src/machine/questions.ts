@@ -39,7 +39,8 @@ export type TicketState = { readonly kind: "waiting" } | Granted | { readonly ki
 export function ticketState(tables: TableReader, name: string, ticket: Ticket): TicketState {
   const now = readMeta(tables).clusterTimeMs;
   const waiter = tables.get("waiters", waiterKey(name, ticket));
-  if (waiter !== undefined) return { kind: stillWaits(tables, waiter, now) ? "waiting" : "gone" };
+  if (waiter !== undefined)
+    return { kind: stillWaits({ tables, meta: readMeta(tables) }, waiter) ? "waiting" : "gone" };
   const hold = readLock(tables, name).holders.find((holder) => holder.ticket === ticket);
   const lease = hold === undefined ? undefined : liveLease(tables, hold.leaseId, now);
   if (hold === undefined || lease === undefined) return { kind: "gone" };
