@@ -101,4 +101,20 @@ describe("with authentication", () => {
       count: "1",
     });
   });
+
+  test("an editor cannot remove a policy's approval", async () => {
+    const verbs = ["read", "write", "delete"] as const;
+    const editor = await guarded.principal([{ kind: "config", verbs, prefix: "" }]);
+    const [key, value] = ["<_policies/prod/>", btoa('{"approvalRequired":true}')];
+    expect((await ask("/kv/put", { key, value }, editor)).status).toBe(200);
+    const removals = [
+      ["/kv/put", { key, value: btoa("{}") }],
+      ["/kv/txn", { success: [{ request_put: { key, value: btoa("{}") } }] }],
+      ["/kv/deleterange", { key }],
+      ["/kv/deleterange", { key: "<_policies/>", range_end: "<_policies0>" }],
+    ] as const;
+    for (const [path, request] of removals)
+      expect((await ask(path, request, editor)).body, path).toMatchObject({ code: 7 });
+    expect((await ask("/kv/deleterange", { key }, guarded.admin)).status).toBe(200);
+  });
 });

@@ -201,7 +201,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
 
   test("identity forms keep what was not edited, and explain what they reject", async () => {
     const grants = [
-      { kind: "config", verbs: ["read", "break"], exact: "stars/*" },
+      { kind: "config", verbs: ["read", "break"], exact: "stars/*.org" },
       { kind: "cluster", verbs: ["read"], prefix: "" },
     ];
     await site.api.principal(grants, "odd");
@@ -213,7 +213,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await field(page, "Name").fill("odd");
     await submitInvalid(page, "Save", "odd already exists");
     await button(page, "Cancel").click();
-    await see(row(page, "odd"), "Keys named stars/*");
+    await see(row(page, "odd"), "Keys named stars/*.org");
     await button(page, "Edit odd").click();
     unwrap(await admin.identity.putRole("odd", []));
     await submitInvalid(page, "Save", "odd changed after you loaded it");

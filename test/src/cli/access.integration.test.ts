@@ -167,9 +167,12 @@ describe("an administrator's session, and the records that it leaves", transcrip
     });
   });
 
-  test("an exact name that looks like a prefix is granted as a name, with a warning", async () => {
+  test("an exact name that looks like a prefix is rejected, with the right spelling", async () => {
     const set = await keyhold("role", "set", "narrow", "read:config:billing/");
-    expect(set).toMatchObject({ status: 0, stderr: expect.stringContaining("write 'billing/*'") });
+    expect(set).toMatchObject({
+      status: 2,
+      stderr: expect.stringContaining('write "read:config:billing/*"'),
+    });
   });
 
   test("no log level contains a token or a value", () => {
