@@ -213,12 +213,20 @@ export const serviceErrors: Table<ServiceError> = {
       `This tick is behind tick ${highest}, which has already started, so it will not run. Check the callers' clocks, and that their ticks have the same unit. If tick ${highest} is wrong, remove the job and any last-run key of it.`,
     );
   }),
+  tickOfOldTrigger: define("tick_behind", (error) =>
+    aboutJob(
+      error,
+      "This tick belongs to an earlier trigger, so it will not run again. To run the job now, trigger it.",
+    ),
+  ),
   jobBlocked: define("job_blocked", (error) =>
     aboutJob(
       error,
       error.run === null
         ? "The job's lock is not free, although no run is in progress. Inspect the lock, or try again later."
-        : `The run of tick ${tickText(error.run.tick)} is still in progress. Wait for it, or cancel it.`,
+        : error.run.cancelled
+          ? `The run of tick ${tickText(error.run.tick)} was cancelled, and its runner has not stopped yet. Try again later.`
+          : `The run of tick ${tickText(error.run.tick)} is still in progress. Wait for it, or cancel it.`,
     ),
   ),
   runConflict: define("run_conflict", (error) =>
@@ -386,7 +394,7 @@ export const serviceErrors: Table<ServiceError> = {
 
 const skipCauses = {
   paused: "the job is paused",
-  wasPaused: "it was due while the job was paused",
+  wasPaused: "it was due before the job was resumed",
   withdrawn: "its trigger was cancelled",
 } as const;
 

@@ -15,6 +15,7 @@ import type {
   NodeStatus,
   PastVersion,
   ReadinessCheck,
+  RequestView,
   Rollout,
   RunView,
 } from "../../src/service/service.ts";
@@ -134,17 +135,29 @@ function ownValueJson(record: ConfigRecord): string {
   return `"value":${shownJson(record, kind)},${kind === "bytes" ? '"encoding":"base64",' : ""}`;
 }
 
-export function jobShape({ runs, retry, paused, ...job }: JobView): Schemas["Job"] {
+export function jobShape(view: JobView): Schemas["Job"] {
+  const { runs, requests, paused, succeededAtMs, ...job } = view;
+  const shown = requests.map(requestShape);
+  const retry = ["trigger", "retry"].flatMap((kind) => shown.filter((one) => one.kind === kind))[0];
   return {
     ...job,
     runs: runs.map(runShape),
-    retry: retry && retryShape(retry),
+    requests: shown,
+    retry: retry === undefined ? null : retryShape(retry),
+    succeededAt: succeededAtMs === null ? null : new Date(succeededAtMs).toISOString(),
     ...(paused && { paused: pauseShape(paused) }),
   };
 }
 
-function retryShape({ atMs, ...retry }: NonNullable<JobView["retry"]>): Schemas["JobRetry"] {
-  return { ...retry, requestedAt: new Date(atMs).toISOString() };
+function requestShape({ atMs, dueAtMs, ...request }: RequestView): Schemas["JobRequest"] {
+  const [requestedAt, dueAt] = [new Date(atMs).toISOString(), new Date(dueAtMs).toISOString()];
+  return { ...request, requestedAt, dueAt };
+}
+
+function retryShape(request: Schemas["JobRequest"]): Schemas["JobRetry"] {
+  const { kind, tick, by, requestedAt, reason } = request;
+  const triggered = kind === "trigger";
+  return { tick, by, requestedAt, ...(triggered && { triggered }), ...(reason && { reason }) };
 }
 
 export function pauseShape({ atMs, ...pause }: JobPause): Schemas["JobPause"] {

@@ -42,6 +42,7 @@ const groups: Record<string, Record<string, string>> = {
     "Locks acquired together": count(machine.locksTogetherMax),
     "Reentrant acquires of one hold": count(machine.holdCountMax),
     "Scheduled jobs": `${count(machine.jobsMax)}, each with its last ${machine.jobRunsMax} runs and ${bytes(machine.jobErrorBytesMax)} of each error`,
+    "Waiting triggers and retries of a job": count(machine.jobRequestsMax),
   },
   Cluster: {
     Members: count(membersMax),

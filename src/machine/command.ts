@@ -5,7 +5,14 @@ import type { Result } from "../base/result.ts";
 import type { LogIndex, NodeId } from "../raft/types.ts";
 import type { Origin } from "./audit.ts";
 import type { AccessError, Grant, PrincipalCaller, TokenRecord } from "./caller.ts";
-import type { JobPause, JobSchedule, RunEnding, RunView, SkipCause } from "./jobs/types.ts";
+import type {
+  JobPause,
+  JobSchedule,
+  RetryTerms,
+  RunEnding,
+  RunView,
+  SkipCause,
+} from "./jobs/types.ts";
 import type { KeyWrite } from "./rule-keys.ts";
 import type {
   Fence,
@@ -310,6 +317,10 @@ export type CommandBody =
       readonly attemptsMax: number;
       /** The number of scheduled ticks between `after` and `tick`. */
       readonly missed: { readonly after: number; readonly count: number } | null;
+      /** It replaces `attemptsMax`. */
+      readonly retry?: RetryTerms;
+      /** How long the runner may take to stop once it knows of a cancellation. */
+      readonly graceMs?: number;
     }
   | {
       readonly kind: "jobFinish";
@@ -601,8 +612,15 @@ export type CommandResults = {
     readonly missed: number;
     readonly legacyKey: string | null;
     readonly triggered?: true;
+    /** The earlier ticks whose automatic attempts this start has ended. */
+    readonly overtaken?: readonly number[];
   };
-  readonly jobFinish: { readonly tick: number; readonly attempt: number };
+  /** `retryInMs` is the delay of the automatic attempt that follows. */
+  readonly jobFinish: {
+    readonly tick: number;
+    readonly attempt: number;
+    readonly retryInMs?: number;
+  };
   readonly jobRetry: { readonly tick: number };
   readonly jobDelete: { readonly legacyKey: string | null };
   /** `changed` is false if the job was already in the requested state. */
@@ -683,6 +701,8 @@ export type CommandError =
   | ({ readonly kind: "tickTaken"; readonly skipped?: SkipCause } & AboutJob)
   /** The tick is below the highest one, which `run` has, and no kept run has it. */
   | ({ readonly kind: "tickBehind" } & AboutJob)
+  /** The tick is that of a trigger whose run has left the record. */
+  | ({ readonly kind: "tickOfOldTrigger" } & AboutJob)
   /** The lock is not free. `run` is null if no run of the job holds it. */
   | ({ readonly kind: "jobBlocked" } & AboutJob)
   /** A removal would end the pause. */
@@ -760,6 +780,7 @@ export type LimitName =
   | "holdCount"
   | "rollouts"
   | "jobs"
+  | "jobRequests"
   | "roles"
   | "principals"
   | "tokens";

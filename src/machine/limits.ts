@@ -79,14 +79,21 @@ export const batchCommandsMax = 32;
  * expiry exceeds it.
  */
 export const batchWorkMax = 1_024;
-/** Records of jobs. Each takes up to 16 KiB, and the leader reads all of them for its metrics. */
+/** Records of jobs. Each takes up to 24 KiB, and the leader reads all of them for its metrics. */
 export const jobsMax = 2_000;
 /** Runs that a job keeps. */
 export const jobRunsMax = 10;
 /** Ended pauses that a job keeps. */
 export const jobPausesMax = 10;
-/** Attempts that a caller may allow for an interrupted tick. */
+/** Attempts that a caller may allow for a tick. */
 export const jobAttemptsMax = 100;
+/** Requests at which a job takes no more from operators. Two automatic attempts may be added. */
+export const jobRequestsMax = 10;
+/** The delay before an automatic attempt stops growing here. */
+export const jobRetryDelayMsMax = 86_400_000;
+/** How long a cancelled run may take to stop, if its start did not say. */
+export const jobGraceMsDefault = 5_000;
+export const jobGraceMsMax = 86_400_000;
 /** UTF-8 bytes of a run's error. */
 export const jobErrorBytesMax = 512;
 export const cronBytesMax = 128;

@@ -6,12 +6,11 @@ import { auditChanges } from "./config/audited-changes.ts";
 import { slideWindow } from "./config/compaction.ts";
 import { horizonsOf } from "./config/horizons.ts";
 import { audit } from "./identity/audit-trail.ts";
-import { liveLease, putDeadline } from "./leases/due.ts";
+import { liveLease } from "./leases/due.ts";
 import { endLease, endWait } from "./leases/endings.ts";
-import { dropDelay, readLock, writeLock } from "./locks/locks.ts";
+import { dropDelay, startDelay } from "./locks/locks.ts";
 import { type Draft, newDraft } from "./state/draft.ts";
 import {
-  delayDeadlineKey,
   initialMembersKey,
   keyAfter,
   lockOfWaiter,
@@ -155,13 +154,6 @@ export function* restoreDelays(
     startDelay(draft, name, delay);
     yield tables.put("meta", metaKey, { ...draft.meta });
   }
-}
-
-function startDelay(draft: Draft, name: string, delay: LockDelay): void {
-  dropDelay(draft, name);
-  writeLock(draft, name, { ...readLock(draft.tables, name), delay });
-  putDeadline(draft, delayDeadlineKey(delay.deadlineMs, name));
-  draft.meta.delayCount = (draft.meta.delayCount ?? 0) + 1;
 }
 
 /** Seeks each row anew, so that the table may change between two rows. */

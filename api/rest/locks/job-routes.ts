@@ -4,6 +4,7 @@ import {
   type JobSchedule,
   jobErrorOf,
   type ReadOptions,
+  type RetryTerms,
   toFence,
 } from "../../../src/service/service.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
@@ -50,6 +51,8 @@ async function startJob(
   const { tick } = body;
   const schedule = scheduleAfter(tick, body.schedule);
   if (!schedule.ok) return schedule;
+  const retry = retryTermsOf(body);
+  if (!retry.ok) return retry;
   const started = await context.service.execute<"jobStart">(
     {
       kind: "jobStart",
@@ -62,6 +65,8 @@ async function startJob(
       timeLimitMs: body.timeLimitMs ?? null,
       attemptsMax: body.attemptsMax ?? 1,
       missed: body.missed ?? null,
+      ...(retry.value && { retry: retry.value }),
+      ...(body.graceMs !== undefined && { graceMs: body.graceMs }),
     },
     writeOptionsOf(exchange),
   );
@@ -70,6 +75,25 @@ async function startJob(
   const { storeId } = context.service.position();
   const remainingMs = context.service.remainingMs(leaseId, [{ name, fence }]);
   return json({ name, tick, ...started.value, storeId, remainingMs, ticket: null });
+}
+
+/** A job that kills its process must not kill every replica. */
+const rerunTerms: RetryTerms = { attempts: 3, delayMs: 0, afterFailure: false };
+
+function retryTermsOf({
+  rerun,
+  retry,
+  attemptsMax,
+}: Exchange<"startJob">["body"]): Result<RetryTerms | undefined, Problem> {
+  const stated = Object.entries({ rerun, retry, attemptsMax }).filter(
+    ([, one]) => one !== undefined,
+  );
+  if (stated.length > 1)
+    return err(
+      invalidRequest("Send only one of rerun, retry and attemptsMax.", `body/${stated[0]?.[0]}`),
+    );
+  if (retry !== undefined) return ok({ ...retry, afterFailure: true });
+  return ok(rerun ? rerunTerms : undefined);
 }
 
 function scheduleAfter(

@@ -1,28 +1,59 @@
 // Loads and saves a job's row, for the commands of schedulers and of operators.
 
+import { err } from "../../base/result.ts";
 import { authorOf } from "../caller.ts";
-import type { CommandError } from "../command.ts";
-import { emptyJob, highestOf, outcomeOf, viewRun, withSuccessesFirst } from "../jobs/jobs.ts";
-import { adopt, legacyValueOf, readLegacyKey } from "../jobs/legacy-key.ts";
-import type { JobRecord, RunRecord, RunView } from "../jobs/types.ts";
+import type { AboutJob, CommandError } from "../command.ts";
+import { adopt, adopt14, highestRunOf, legacyValueOf, readLegacyKey } from "../jobs/legacy-key.ts";
+import { viewRun } from "../jobs/runs.ts";
+import { caughtUp, emptyJob } from "../jobs/transitions.ts";
+import type { Job, Job14, JobRecord, RunRecord } from "../jobs/types.ts";
+import { emptyJob14, migrated, withSuccessesFirst } from "../jobs/version-14.ts";
 import { jobsMax } from "../limits.ts";
 import { checkQuota } from "../quota.ts";
 import { schemaRoot } from "../rule-keys.ts";
 import type { Draft, ValidatedDraft } from "../state/draft.ts";
 import { rowBytes } from "../state/usage.ts";
+import { jobRequestsSinceVersion } from "../versions.ts";
 import { putVersion } from "./config-commands.ts";
 
 export type Named = { readonly name: string; readonly job: JobRecord };
 
-/** The job with the run in its legacy key. It is the stored record itself if that had the run. */
-export function loadJob(
-  { tables, meta }: Draft,
-  name: string,
-): { readonly job: JobRecord; readonly legacyKey: string | null } {
+type Loaded<Record> = { readonly job: Record; readonly legacyKey: string | null };
+
+/** The job as it is now, with the run in its legacy key. */
+export function loadJob(draft: Draft, name: string): Loaded<Job> {
+  const legacy = readLegacyKey(draft.tables, name);
+  const stored = migrated(draft, name, draft.tables.get("jobs", name) ?? emptyJob);
+  const job = adopt(caughtUp(draft, name, stored), legacy);
+  return { job: caughtUp(draft, name, job), legacyKey: legacy?.key ?? null };
+}
+
+export function loadJob14({ tables, meta }: Draft, name: string): Loaded<Job14> {
   const legacy = readLegacyKey(tables, name);
-  const job = adopt(tables.get("jobs", name) ?? emptyJob, legacy);
+  // No record is converted before cluster version 15.
+  const job = adopt14((tables.get("jobs", name) as Job14 | undefined) ?? emptyJob14, legacy);
   // An earlier cluster version may have left a success behind a later attempt.
   return { job: withSuccessesFirst(job, meta.clusterVersion), legacyKey: legacy?.key ?? null };
+}
+
+export function isVersion14({ meta }: Draft): boolean {
+  return meta.clusterVersion < jobRequestsSinceVersion;
+}
+
+/** For a command that works on both forms of the record. */
+export function loadRecord(draft: Draft, name: string): Loaded<JobRecord> {
+  return isVersion14(draft) ? loadJob14(draft, name) : loadJob(draft, name);
+}
+
+/** Chooses the rules of the cluster's version, for a command that needs an existing job. */
+export function ofExistingJob<Body extends { readonly name: string }, Outcome>(
+  apply: (draft: Draft, body: Body) => Outcome,
+  apply14 = apply,
+) {
+  return (draft: Draft, body: Body) =>
+    draft.tables.get("jobs", body.name) === undefined
+      ? err({ kind: "jobNotFound" } as const)
+      : (isVersion14(draft) ? apply14 : apply)(draft, body);
 }
 
 export function save(draft: Draft, name: string, job: JobRecord): void {
@@ -61,7 +92,8 @@ export function saveRun(
   { name, job, run }: Named & { readonly run: RunRecord },
 ): void {
   save(draft, name, job);
-  const legacy = run === highestOf(job.runs) ? readLegacyKey(draft.tables, name) : undefined;
+  const isHighest = run === highestRunOf(job, draft.meta.clusterVersion);
+  const legacy = isHighest ? readLegacyKey(draft.tables, name) : undefined;
   if (legacy === undefined) return;
   const { key, record: previous } = legacy;
   if (previous.leaseId !== null || previous.rollout !== undefined || hasSchema(draft, key)) return;
@@ -87,19 +119,15 @@ function hasSchema(draft: Draft, key: string): boolean {
   return false;
 }
 
-export function runningOf(draft: Draft, name: string, { runs }: JobRecord): RunRecord | undefined {
-  return runs.find((run) => outcomeOf(draft, name, run) === "running");
-}
-
 /**
  * An outcome is remembered, and reaches callers that may not read the job: it has no error text.
  */
 export function aboutJob(
   draft: Draft,
   { name, job, run }: Named & { readonly run: RunRecord | undefined },
-): { readonly tick: number | null; readonly run: RunView | null } {
+): AboutJob {
   return {
-    tick: highestOf(job.runs)?.tick ?? null,
+    tick: highestRunOf(job, draft.meta.clusterVersion)?.tick ?? null,
     run: run === undefined ? null : { ...viewRun(draft, name, run), error: null },
   };
 }

@@ -3,43 +3,45 @@
 
 import { tickText } from "../../base/tick-text.ts";
 import { toIsoTime } from "./iso-time.ts";
-import { highestOf, type JobState, newestOf, viewRun } from "./jobs.ts";
 import { readLegacyKey } from "./legacy-key.ts";
-import type { JobHealth, JobRecord, JobView, RunView } from "./types.ts";
+import { type JobState, newestOf, viewRun } from "./runs.ts";
+import { caughtUp, lastRuns, waitMsOf } from "./transitions.ts";
+import type { Job, JobHealth, JobRecord, JobView, RequestView, RunView } from "./types.ts";
+import { migrated } from "./version-14.ts";
 
 /** Covers skewed clocks, an election, and the takeover after a lease has expired. */
 const graceMs = 60_000;
 
 export function viewJob(
   state: JobState,
-  { name, job, nowMs }: { readonly name: string; readonly job: JobRecord; readonly nowMs: number },
+  given: { readonly name: string; readonly job: JobRecord; readonly nowMs: number },
 ): JobView {
-  const { schedule, missed, trigger, paused, skipped } = job;
-  const runs = job.runs.map((run) => viewRun(state, name, run));
+  const { name, nowMs } = given;
+  const job = caughtUp(state, name, migrated(state, name, given.job));
+  const { schedule, missed, paused, skipped, succeededAtMs } = job;
+  const runs = lastRuns(job).map((run) => viewRun(state, name, run));
   const legacyKey = readLegacyKey(state.tables, name)?.key ?? null;
-  // A scheduler starts any tick that is shown as a retry, so a trigger is shown as one.
-  const retry = trigger === undefined ? job.retry : ({ ...trigger, triggered: true } as const);
-  // They first try to rerun the highest tick. A pause rejects that, so they would never get further.
-  const highest = highestOf(runs);
-  const isInTheWay =
-    paused !== undefined && trigger !== undefined && highest?.outcome === "interrupted";
-  const tick = highest === undefined || isInTheWay ? null : highest.tick;
+  const requests = job.requests.map((request): RequestView => {
+    const { delayMs = 0, failures: _, isInPause: __, ...shown } = request;
+    return { ...shown, dueAtMs: request.atMs + delayMs, waitMs: waitMsOf(job, request, nowMs) };
+  });
+  const tick = job.highest?.tick ?? null;
   return {
-    ...{ name, schedule, tick, runs, missed, retry, legacyKey },
+    ...{ name, schedule, tick, runs, requests, missed, succeededAtMs, legacyKey },
     ...(paused && { paused }),
     ...(skipped && { skipped }),
-    ...healthOf({ ...job, runs, legacyKey }, nowMs),
+    ...healthOf({ ...job, runs, requests, legacyKey }, nowMs),
   };
 }
 
-type Facts = Pick<JobRecord, "schedule" | "blocked" | "paused" | "skipped"> &
-  Pick<JobView, "runs" | "legacyKey">;
+type Facts = Omit<Job, "runs" | "requests"> & Pick<JobView, "runs" | "requests" | "legacyKey">;
 
 function healthOf(facts: Facts, nowMs: number): JobHealth {
-  const { schedule, blocked, paused, skipped, runs, legacyKey } = facts;
+  const { schedule, blocked, paused, skipped, runs, requests, legacyKey } = facts;
   const isPast = (ms: number) => nowMs > ms + graceMs;
+  const resumedAtMs = skipped?.[0]?.to ?? 0;
   const recordedDueMs = Math.min(schedule?.nextTick ?? never, blocked?.sinceMs ?? never);
-  const dueMs = paused === undefined ? Math.max(recordedDueMs, skipped?.[0]?.to ?? 0) : never;
+  const dueMs = paused === undefined ? Math.max(recordedDueMs, resumedAtMs) : never;
 
   const running = runs.find(({ outcome }) => outcome === "running");
   if (running !== undefined) {
@@ -49,11 +51,11 @@ function healthOf(facts: Facts, nowMs: number): JobHealth {
     if (isPast(endMs))
       return {
         health: "hung",
-        healthDetail: `The run that started at ${toIsoTime(startedAtMs)} has not ended, and ${why}. Cancel the run, or break its lock to start it again.`,
+        healthDetail: `The run that started at ${toIsoTime(startedAtMs)} has not ended, and ${why}. Cancel the run.`,
       };
   }
 
-  const tick = highestOf(runs)?.tick ?? 0;
+  const tick = facts.highest?.tick ?? 0;
   if (schedule !== null && tick > nowMs + graceMs)
     return {
       health: "ahead",
@@ -61,17 +63,24 @@ function healthOf(facts: Facts, nowMs: number): JobHealth {
     };
 
   // A run that outlasted the due time leaves its scheduler time to catch up.
-  const endsMs = runs.map(({ endedAtMs }) => endedAtMs ?? 0);
-  if (running === undefined && isPast(Math.max(dueMs, ...endsMs)))
+  const freeSinceMs = facts.current ? never : Math.max(0, ...runs.map((run) => run.endedAtMs ?? 0));
+  const check = "Check that a scheduler is running and that nothing else holds the job's lock";
+  if (isPast(Math.max(dueMs, freeSinceMs)))
     return {
       health: "overdue",
-      healthDetail: `A run was due at ${toIsoTime(dueMs)} and has not started. Check that a scheduler is running and that nothing else holds the job's lock, or remove the job if it is retired.`,
+      healthDetail: `A run was due at ${toIsoTime(dueMs)} and has not started. ${check}, or remove the job if it is retired.`,
+    };
+  const untaken = requests.find(
+    ({ waitMs, dueAtMs }) => waitMs === 0 && isPast(Math.max(dueAtMs, resumedAtMs, freeSinceMs)),
+  );
+  if (untaken !== undefined)
+    return {
+      health: "overdue",
+      healthDetail: `Attempt ${untaken.attempt} of tick ${tickText(untaken.tick)} was requested, and no scheduler has started it. ${check}, or cancel the request.`,
     };
 
   // A job stays failing while its next run is in progress, so that its alert does not flap.
-  // An operator who cancels a tick needs no alert about it.
-  const isCancelled = (run: RunView) => runs.find((one) => one.tick === run.tick)?.cancelled;
-  const ended = newestOf(runs.filter((run) => run.outcome !== "running" && !isCancelled(run)));
+  const ended = newestOf(runs.filter((run) => isFinal(run, facts)));
   if (ended === undefined || ended.outcome === "succeeded")
     return { health: "ok", healthDetail: null };
   const remedy = paused ? "trigger a run or resume the job" : "retry it or wait for the next tick";
@@ -83,6 +92,17 @@ function healthOf(facts: Facts, nowMs: number): JobHealth {
     health: "failing",
     healthDetail: `The run that started at ${toIsoTime(ended.startedAtMs)} ${outcomeTexts[ended.outcome]}. ${advice}`,
   };
+}
+
+/**
+ * Whether a run has ended, and no automatic attempt follows it. An operator who cancels a tick needs
+ * no alert about it.
+ */
+function isFinal({ tick, outcome }: RunView, { runs, requests, current }: Facts): boolean {
+  if (outcome === "running" || runs.find((one) => one.tick === tick)?.cancelled) return false;
+  if (outcome === "succeeded") return true;
+  if (current?.tick === tick && current.failures !== undefined) return false;
+  return !requests.some((one) => one.kind === "automatic" && one.tick === tick);
 }
 
 const never = Number.POSITIVE_INFINITY;

@@ -10,9 +10,12 @@ import { isReserved } from "../rule-keys.ts";
 import type { Draft } from "../state/draft.ts";
 import type { TableReader } from "../state/tables.ts";
 import { type ConfigRecord, toFence } from "../types.ts";
+import { jobRequestsSinceVersion } from "../versions.ts";
 import { parseIsoTime, toIsoTime } from "./iso-time.ts";
-import { highestOf, outcomeOf, withChanged, withRun, withSuccessesFirst } from "./jobs.ts";
-import type { JobRecord, RunRecord } from "./types.ts";
+import { highestOf, outcomeOf } from "./runs.ts";
+import { caughtUp, ended, lastRuns, started } from "./transitions.ts";
+import type { Job, Job14, JobRecord, RunRecord } from "./types.ts";
+import { isJob14, migrated, withChanged, withRun, withSuccessesFirst } from "./version-14.ts";
 
 const suffix = "/last-run";
 /** More than a record takes with the longest owner, even if every character is escaped. */
@@ -34,21 +37,67 @@ export function readLegacyKey(tables: TableReader, name: string): LegacyKey | un
   return record && run && { key, record, run };
 }
 
-/** The job with the key's run, if that is news. Otherwise `job` itself. */
-export function adopt(job: JobRecord, legacy: LegacyKey | undefined): JobRecord {
-  if (legacy === undefined || legacy.run.tick < 0) return job;
+/** The key's run, if it is new to the job, or has ended since the job saw it. */
+function newsOf(
+  legacy: LegacyKey | undefined,
+  runs: readonly RunRecord[],
+): { readonly run: RunRecord; readonly isKnown: boolean } | undefined {
+  if (legacy === undefined || legacy.run.tick < 0) return undefined;
   const { run } = legacy;
-  const known = job.runs.find(({ fence }) => fence === run.fence);
+  const known = runs.find(({ fence }) => fence === run.fence);
   if (known !== undefined) {
     const hasEnded = known.isAdopted === true && known.end === null && run.end !== null;
-    return hasEnded ? withChanged(job, { ...known, end: run.end }) : job;
+    return hasEnded ? { run: { ...known, end: run.end }, isKnown: true } : undefined;
   }
-  const highest = highestOf(job.runs);
+  const highest = highestOf(runs);
   const isLater =
     highest === undefined ||
     run.tick > highest.tick ||
     (run.tick === highest.tick && run.attempt > highest.attempt);
-  return isLater ? withRun(job, run) : job;
+  return isLater ? { run, isKnown: false } : undefined;
+}
+
+/** The job with the key's run, if that is news. Otherwise `job` itself. */
+export function adopt(job: Job, legacy: LegacyKey | undefined): Job {
+  const news = newsOf(legacy, lastRuns(job));
+  if (news === undefined) return job;
+  const { run, isKnown } = news;
+  if (isKnown) return ended(job, run);
+  const { current } = job;
+  const next = started(job, run);
+  return run.end === null && current === null ? next : { ...ended(next, run), current };
+}
+
+export function adopt14(job: Job14, legacy: LegacyKey | undefined): Job14 {
+  const news = newsOf(legacy, job.runs);
+  return news === undefined ? job : (news.isKnown ? withChanged : withRun)(job, news.run);
+}
+
+const earlyMsMax = 60_000;
+
+/**
+ * `locks.once` counts periods from 1970, so it gives a daily run at 03:00 the tick of midnight. If
+ * its first attempt started at a scheduled time, a little before it or later, it was the run for
+ * that time. An early start does not count if its own tick is an earlier scheduled time. Returns
+ * the highest run with the start's tick in that case.
+ */
+export function renumberedRun(
+  runs: readonly RunRecord[],
+  { tick, schedule }: BodyOf<"jobStart">,
+): RunRecord | undefined {
+  const run = highestOf(runs);
+  const first = runs.findLast((one) => one.tick === run?.tick);
+  if (schedule === null || run === undefined || first?.isAdopted !== true) return undefined;
+  const periodMs = schedule.nextTick - tick;
+  const earlyMs = (tick - run.tick) % periodMs === 0 ? 0 : Math.min(earlyMsMax, periodMs / 4);
+  return run.tick < tick && first.startedAtMs >= tick - earlyMs ? { ...run, tick } : undefined;
+}
+
+/** The run that decides the state of the highest tick. */
+export function highestRunOf(job: JobRecord, clusterVersion: number): RunRecord | undefined {
+  return isJob14(job)
+    ? highestOf(withSuccessesFirst(job, clusterVersion).runs)
+    : (job.highest ?? undefined);
 }
 
 /**
@@ -59,7 +108,7 @@ export function checkLegacyClaim(draft: Draft, put: BodyOf<"configPut">): Comman
   const { key, guard, value } = put;
   if (guard === undefined || key !== guard.name + suffix) return undefined;
   const job = draft.tables.get("jobs", guard.name);
-  const highest = job && highestOf(withSuccessesFirst(job, draft.meta.clusterVersion).runs);
+  const highest = job && highestRunOf(job, draft.meta.clusterVersion);
   const claim = parseRun(value, draft.wallTimeMs);
   if (job === undefined || claim?.end !== null) return undefined;
   const isFree =
@@ -78,13 +127,21 @@ export function jobOfLegacyKey(key: string): string | undefined {
 }
 
 /** Call it after a put. The key may be pruned before the job's next command would see it. */
-export function noteLegacyPut({ tables, meta }: Draft, key: string): void {
+export function noteLegacyPut(draft: Draft, key: string): void {
+  const { tables, meta } = draft;
   const name = jobOfLegacyKey(key);
-  if (name === undefined) return;
-  const job = tables.get("jobs", name);
-  if (job === undefined) return;
-  const adopted = adopt(job, readLegacyKey(tables, name));
-  if (adopted !== job) tables.put("jobs", name, withSuccessesFirst(adopted, meta.clusterVersion));
+  const stored = name === undefined ? undefined : tables.get("jobs", name);
+  if (name === undefined || stored === undefined) return;
+  const legacy = readLegacyKey(tables, name);
+  if (isJob14(stored) && meta.clusterVersion < jobRequestsSinceVersion) {
+    const adopted = adopt14(stored, legacy);
+    if (adopted !== stored)
+      tables.put("jobs", name, withSuccessesFirst(adopted, meta.clusterVersion));
+    return;
+  }
+  const job = caughtUp(draft, name, migrated(draft, name, stored));
+  const adopted = adopt(job, legacy);
+  if (adopted !== job) tables.put("jobs", name, adopted);
 }
 
 /** A run as `locks.once` writes it, for which an interrupted run remains `started`. */

@@ -12,6 +12,16 @@ export type JobSchedule = {
 export const runEndings = ["succeeded", "failed", "timedOut", "interrupted"] as const;
 export type RunEnding = (typeof runEndings)[number];
 
+/** When the cluster requests another attempt after a run. */
+export type RetryTerms = {
+  /** Including the first. Handovers do not count. */
+  readonly attempts: number;
+  /** Before the second attempt. It doubles for each later one. */
+  readonly delayMs: number;
+  /** Otherwise only an interrupted run is repeated. */
+  readonly afterFailure: boolean;
+};
+
 /** One attempt of one tick. Its times are Unix times. */
 export type RunRecord = {
   readonly tick: number;
@@ -30,13 +40,20 @@ export type RunRecord = {
     readonly error: string | null;
     /** Whether an interrupted run still had its lock at its end. From cluster version 9 on. */
     readonly handedOver?: boolean;
-    /** An operator ended it. Its outcome is `failed`, so no scheduler runs it again. */
+    /** An operator ended it. Its outcome is `failed`. */
     readonly cancelled?: true;
   } | null;
   /** `locks.once` ran it. */
   readonly isAdopted?: true;
   /** An operator requested it. Its tick is outside the order of the other ticks. */
   readonly triggered?: true;
+  readonly retry?: RetryTerms;
+  /** What a start without `retry` allowed. It is unknown for a run of cluster version 14. */
+  readonly attemptsMax?: number;
+  /** If this attempt is automatic: how many attempts before it count toward `retry.attempts`. */
+  readonly failures?: number;
+  /** How long its runner may take to stop. */
+  readonly graceMs?: number;
 };
 
 export type JobPause = {
@@ -45,25 +62,29 @@ export type JobPause = {
   readonly atMs: number;
 };
 
-/** An operator's request for a run. */
+/** The permission for exactly one start: an operator's trigger or retry, or an automatic attempt. */
 export type RunRequest = {
+  readonly kind: "trigger" | "retry" | "automatic";
   readonly tick: number;
+  readonly attempt: number;
+  /** The tick is that of a trigger. */
+  readonly triggered?: true;
   readonly by: string | null;
+  readonly reason?: string;
   readonly atMs: number;
+  /** How long after `atMs` an automatic attempt is due. */
+  readonly delayMs?: number;
+  readonly failures?: number;
+  /** It is a trigger that was requested in the current pause, which therefore does not hold it. */
+  readonly isInPause?: true;
 };
 
 /** Why a tick does not start, although it has no run that prevents it. */
 export type SkipCause = "paused" | "wasPaused" | "withdrawn";
 
-/** A job as it is stored, under the name of its lock. */
-export type JobRecord = {
+/** When a job's ticks are due, and which of them were passed over. */
+export type Calendar = {
   readonly schedule: JobSchedule | null;
-  /**
-   * The last started first, except that a success precedes all other attempts of its tick. So the
-   * first run of a tick decides its state. That of the highest tick is never dropped, because it
-   * rules out every lower tick.
-   */
-  readonly runs: readonly RunRecord[];
   /** Ticks that were passed over without a run. */
   readonly missed: number;
   /** The ticks that found the lock taken since the highest one started: the last, and how many. */
@@ -72,12 +93,6 @@ export type JobRecord = {
     readonly count: number;
     readonly sinceMs: number;
   } | null;
-  /** An operator wants this tick to run again. Its run is among `runs`. */
-  readonly retry: RunRequest | null;
-  /** An operator wants one more run, under a tick that no run has. */
-  readonly trigger?: RunRequest & { readonly reason?: string };
-  /** The ticks of the last triggers that were withdrawn. A scheduler may still try to start one. */
-  readonly withdrawn?: readonly number[];
   readonly paused?: JobPause;
   /** The Unix times of the last pauses that have ended, the latest first. No tick in them starts. */
   readonly skipped?: readonly { readonly from: number; readonly to: number }[];
@@ -85,12 +100,52 @@ export type JobRecord = {
   readonly earlyTick?: number;
 };
 
-export type RunView = Omit<RunRecord, "end" | "principal" | "isAdopted"> & {
+/** What may start follows from `highest`, `current`, `requests`, `triggers` and the pause. */
+export type Job = Calendar & {
+  /** The success of the highest scheduled tick, or else its latest attempt. */
+  readonly highest: RunRecord | null;
+  /** The run that has the lock. If it has an end, it was cancelled and its runner is stopping. */
+  readonly current: RunRecord | null;
+  /** In the order in which they were made. No two have the same tick. */
+  readonly requests: readonly RunRequest[];
+  /** The first and the last tick that a trigger has had. */
+  readonly triggers: { readonly first: number; readonly last: number } | null;
+  /** The runs before `current`, the last one first. A success precedes its tick's other attempts. */
+  readonly runs: readonly RunRecord[];
+  /** The ticks of the last triggers that were withdrawn, to explain why they do not start. */
+  readonly withdrawn?: readonly number[];
+  readonly succeededAtMs: number | null;
+};
+
+type Request14 = Pick<RunRequest, "tick" | "by" | "atMs">;
+
+/** A job up to cluster version 14, whose whole state is derived from `runs`. */
+export type Job14 = Calendar & {
+  /** As in `Job`, but with the run in progress. That of the highest tick is never dropped. */
+  readonly runs: readonly RunRecord[];
+  readonly retry: Request14 | null;
+  readonly trigger?: Request14 & { readonly reason?: string };
+  readonly withdrawn?: readonly number[];
+};
+
+/** A job as it is stored, under the name of its lock. Its first command converts a `Job14`. */
+export type JobRecord = Job | Job14;
+
+export type RunView = Pick<
+  RunRecord,
+  "tick" | "attempt" | "fence" | "owner" | "startedAtMs" | "timeLimitMs" | "triggered"
+> & {
   readonly outcome: RunEnding | "running";
   readonly endedAtMs: number | null;
   readonly error: string | null;
   readonly handedOver?: boolean;
   readonly cancelled?: true;
+};
+
+export type RequestView = Omit<RunRequest, "delayMs" | "failures" | "isInPause"> & {
+  readonly dueAtMs: number;
+  /** The time until it is due, or null while a pause holds it. */
+  readonly waitMs: number | null;
 };
 
 export const jobHealths = ["ok", "hung", "ahead", "overdue", "failing"] as const;
@@ -102,12 +157,11 @@ export type JobHealth = {
 };
 
 /** A job as it is read. `tick` is the highest one that has started. */
-export type JobView = Pick<JobRecord, "schedule" | "missed" | "paused" | "skipped"> &
+export type JobView = Pick<Job, "schedule" | "missed" | "paused" | "skipped" | "succeededAtMs"> &
   JobHealth & {
     readonly name: string;
-    /** The request that a scheduler is to start next. */
-    readonly retry: (RunRequest & { readonly triggered?: true; readonly reason?: string }) | null;
     readonly tick: number | null;
+    readonly requests: readonly RequestView[];
     readonly runs: readonly RunView[];
     readonly legacyKey: string | null;
   };

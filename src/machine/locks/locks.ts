@@ -156,10 +156,15 @@ function delayAfter(draft: Draft, name: string, hold: LockHold): void {
   const { tables, meta } = draft;
   const deadlineMs = toClusterTimeMs(meta.clusterTimeMs + hold.lockDelayMs);
   if (deadlineMs <= (readLock(tables, name).delay?.deadlineMs ?? 0)) return;
+  startDelay(draft, name, { deadlineMs, hold });
+}
+
+/** Keeps the lock from being granted until the deadline. It replaces a running lock-delay. */
+export function startDelay(draft: Draft, name: string, delay: LockDelay): void {
   dropDelay(draft, name);
-  writeLock(draft, name, { ...readLock(tables, name), delay: { deadlineMs, hold } });
-  putDeadline(draft, delayDeadlineKey(deadlineMs, name));
-  meta.delayCount = (meta.delayCount ?? 0) + 1;
+  writeLock(draft, name, { ...readLock(draft.tables, name), delay });
+  putDeadline(draft, delayDeadlineKey(delay.deadlineMs, name));
+  draft.meta.delayCount = (draft.meta.delayCount ?? 0) + 1;
 }
 
 /** Removes the lock-delay, if there is one, and returns it. The caller hands the lock over. */

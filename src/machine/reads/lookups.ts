@@ -133,9 +133,10 @@ export function hasUsableTarget(
       return hold?.leaseId === command.leaseId && isUsable(command.leaseId);
     }
     case "jobFinish": {
-      const { runs = [] } = tables.get("jobs", command.name) ?? {};
-      const run = runs.find(({ fence }) => fence === command.fence);
-      return run?.end === null && mayUseLease(granted, run);
+      const job = tables.get("jobs", command.name);
+      const current = job !== undefined && "current" in job ? job.current : null;
+      const run = [current, ...(job?.runs ?? [])].find((one) => one?.fence === command.fence);
+      return run != null && (run === current || run.end === null) && mayUseLease(granted, run);
     }
     case "lockCancel": {
       const waiter = findWaiter(tables, command.name, command.ticket)?.record;

@@ -28,7 +28,7 @@ import {
 import { hadAdmin } from "../identity/first-admin.ts";
 import { queryPermissions } from "../identity/permissions.ts";
 import { viewJob } from "../jobs/health.ts";
-import type { JobState } from "../jobs/jobs.ts";
+import type { JobState } from "../jobs/runs.ts";
 import type { JobView } from "../jobs/types.ts";
 import { isDue, liveLease } from "../leases/due.ts";
 import type {

@@ -66,7 +66,9 @@ const share = {
   /** With its schedule, its blocked ticks and a retry, but without their texts. */
   job: 224,
   run: 176,
-  /** A job's pause, one of its ended pauses, its trigger, or its withdrawn triggers. */
+  /** A run from cluster version 15 on. */
+  runWithTerms: 256,
+  /** A job's pause, one of its ended pauses, one of its requests, or its withdrawn triggers. */
   jobControl: 112,
   /** A row of `reviews`, which also counts with the length of its JSON. */
   review: 32,
@@ -360,20 +362,30 @@ export function holdGrowth(held: {
   );
 }
 
-/** The most bytes that a run adds to its job. */
+/** The most bytes that one copy of a run adds to its job. */
 export const runGrowthMax =
   share.run + labelBytesMax + identityNameBytesMax + jobErrorBytesMax + pageBytes;
 
-/** A run counts with the longest error until it ends, so that a full store can record its end. */
+/**
+ * A run counts with the longest error until it ends, and the current one with the request that may
+ * follow it, so that a full store can record its end.
+ */
 function jobBytes(name: string, job: JobRecord): number {
-  const { schedule, retry, runs, paused, skipped = [], trigger, withdrawn } = job;
-  const texts = [name, schedule?.cron, schedule?.timeZone, retry?.by];
-  texts.push(paused?.by, paused?.reason, trigger?.by, trigger?.reason);
-  const controls = [paused, ...skipped, trigger, withdrawn].filter((one) => one !== undefined);
-  const ownBytes = share.job + controls.length * share.jobControl;
+  const { schedule, paused, skipped = [], withdrawn } = job;
+  const is14 = "retry" in job;
+  const requests = is14 ? [job.trigger] : job.requests;
+  const runs = is14
+    ? job.runs
+    : [job.highest, job.current, ...job.runs].filter((run) => run !== null);
+  const texts = [name, schedule?.cron, schedule?.timeZone, is14 ? job.retry?.by : null];
+  for (const one of [paused, ...requests]) texts.push(one?.by, one?.reason);
+  const controls = [paused, ...skipped, ...requests, withdrawn, is14 ? null : job.current];
+  const ownBytes = share.job + controls.filter((one) => one != null).length * share.jobControl;
   const runBytes = runs.map(
     (run) =>
-      share.run + runTexts(run) + (run.end === null ? jobErrorBytesMax : textBytes(run.end.error)),
+      (is14 ? share.run : share.runWithTerms) +
+      runTexts(run) +
+      (run.end === null ? jobErrorBytesMax : textBytes(run.end.error)),
   );
   return inPages(ownBytes + sum(texts.map((text) => textBytes(text ?? null))) + sum(runBytes));
 }

@@ -109,7 +109,7 @@ export function replay(
   const quota = new QuotaAudit(tables, membersOf(start.membership));
   const [semantics, rules] = [new SemanticsAudit(), new PolicyAudit(tables)];
   const bulkChanges = new BulkChangeAudit();
-  const jobs = new JobAudit();
+  const jobs = new JobAudit(tables);
   const reviews = new ChangeRequestAudit(tables);
   const incidents = new IncidentAudit(tables);
   const succeeded: Record<string, number> = {};

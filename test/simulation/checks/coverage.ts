@@ -100,6 +100,7 @@ export const coverageGoals = [
   "job.triggered",
   "job.cancelled",
   "job.withdrawn",
+  "job.overtaken",
   "job.oldClaimsRejected",
   "route.patch.200",
   "route.rollback.200",

@@ -1,36 +1,24 @@
 import type { BodyOf, CommandResults, Outcome } from "../../../src/machine/command.ts";
+import { viewJob } from "../../../src/machine/jobs/health.ts";
+import { liveLease } from "../../../src/machine/leases/due.ts";
+import { readLock } from "../../../src/machine/locks/locks.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
+import type { TableReader } from "../../../src/machine/state/tables.ts";
 import type { Finding } from "./finding.ts";
+import { JobModel } from "./job-model.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 
-type Run = {
-  readonly tick: number;
-  readonly attempt: number;
-  readonly fence: number;
-  readonly isTriggered?: boolean;
-  end?: string;
-};
-/** `runs` has every run, the last started first. `exists` is false while only old code has run. */
-type Job = {
-  readonly runs: Run[];
-  retry: number | null;
-  exists: boolean;
-  trigger: number | null;
-  readonly withdrawn: Set<number>;
-  pausedAtMs: number | null;
-  /** The last ten pauses that have ended, by the leader's clock. */
-  pauses: { readonly from: number; readonly to: number }[];
-};
-
 /**
- * Checks the promises of jobs during the log replay, from commands, results and changes alone:
- * - A tick starts again only after a retry request, or as a permitted make-up of an interruption.
- * - From cluster version 9, a tick never starts after any of its attempts has succeeded.
+ * Checks the promises of jobs during the log replay, against a model that forgets nothing:
+ * - A tick starts again only for a request, or as a permitted make-up of an interruption.
+ * - A tick never starts after any of its attempts has succeeded.
  * - Ticks rise, also between `locks.once` and a job.
- * - A run holds the lock when it starts, so it overlaps no other.
- * - A caller is told that its tick is taken, and how that run went, only if it is true.
+ * - A run holds the lock when it starts, so it overlaps no other, nor a cancelled one in its grace.
+ * - A caller learns that its tick is taken, and how that run went, only if it is true.
  * - During a pause only a trigger starts, and after it exactly the ticks of a pause are skipped.
- * - A cancellation ends the run's hold. A cancelled or withdrawn tick starts only after a retry.
  * - A trigger has a tick of its own, starts once, and rules out no other tick.
+ * - From cluster version 15, a job shows exactly the requests that have neither started nor been
+ *   withdrawn, in order, and only the lock or the quota keeps one that is due from starting.
  */
 export class JobAudit {
   readonly findings: Finding[] = [];
@@ -46,59 +34,118 @@ export class JobAudit {
     "job.triggered": 0,
     "job.cancelled": 0,
     "job.withdrawn": 0,
+    "job.overtaken": 0,
   };
-  readonly #jobs = new Map<string, Job>();
-  /** The fences that hold a lock. */
-  readonly #held = new Set<number>();
+  readonly #tables: TableReader;
+  readonly #jobs = new Map<string, JobModel>();
+  #nowMs = 0;
+  #isExact = false;
 
-  applied({ body, outcome, changes }: ReplayedEntry, wallTimeMs: number): void {
-    const wasHeld = body?.kind === "jobFinish" && this.#held.has(body.fence);
-    for (const change of changes) {
-      if (change.kind === "lockGranted") this.#held.add(change.fence);
-      if (change.kind === "lockReleased") this.#held.delete(change.fence);
-    }
+  constructor(tables: TableReader) {
+    this.#tables = tables;
+  }
+
+  applied({ body, outcome, changes }: Omit<ReplayedEntry, "batches">, wallTimeMs: number): void {
     if (body === null || outcome === undefined) return;
-    if (body.kind === "jobStart") this.#started(body, outcome);
-    if (body.kind === "configPut" && body.key.endsWith("/last-run")) this.#put(body, outcome);
-    if (!outcome.ok) return;
-    if (body.kind === "jobPut") this.#job(body.name).exists = true;
+    const isOldCode = body.kind === "configPut" && body.key.endsWith("/last-run");
+    if (!isOldCode && !body.kind.startsWith("job")) return;
+    const name = isOldCode
+      ? body.key.slice(0, -"/last-run".length)
+      : (body as BodyOf<"jobPut">).name;
+    const job = this.#jobs.get(name) ?? new JobModel();
+    this.#jobs.set(name, job);
+    this.#nowMs = wallTimeMs;
+    this.#isExact = readMeta(this.#tables).clusterVersion >= 15;
+
+    const { current } = job;
+    const isEndedHere = changes.some(
+      (change) =>
+        change.kind === "lockReleased" &&
+        change.fence === current?.fence &&
+        change.reason !== "leaseEnded",
+    );
+    if (current !== undefined && !isEndedHere && !this.#isHeld(name, current.fence))
+      job.end(current, { outcome: undefined, atMs: current.startedAtMs });
+
+    if (body.kind === "jobStart") this.#started(job, body, outcome);
+    const isRunners = outcome.ok || outcome.error.kind === "runConflict";
+    if (body.kind === "jobFinish" && isRunners && job.stopping?.fence === body.fence)
+      job.stopping = undefined;
+    if (isOldCode) this.#put(job, body, outcome);
+    if (outcome.ok) this.#succeeded(job, body, outcome.value);
+    this.#compare(name, job);
+  }
+
+  #succeeded(job: JobModel, body: NonNullable<ReplayedEntry["body"]>, result: unknown): void {
+    if (body.kind === "jobPut") job.exists = true;
     if (body.kind === "jobDelete") {
-      this.#check(this.#job(body.name).pausedAtMs === null, `${body.name} is removed in a pause`);
+      this.#check(job.pausedAtMs === null, `${body.name} is removed in a pause`);
       this.#jobs.delete(body.name);
     }
-    if (body.kind === "jobPause") this.#job(body.name).pausedAtMs ??= wallTimeMs;
-    if (body.kind === "jobResume") resume(this.#job(body.name), wallTimeMs);
-    if (body.kind === "jobTrigger")
-      this.#triggered(body, outcome.value as CommandResults["jobTrigger"]);
+    if (body.kind === "jobPause") job.pausedAtMs ??= this.#nowMs;
+    if (body.kind === "jobResume") job.resume(this.#nowMs);
     if (body.kind === "jobCancel")
-      this.#cancelled(body, outcome.value as CommandResults["jobCancel"]);
-    if (body.kind === "jobFinish") this.#finished(body, wasHeld);
-    if (body.kind === "jobRetry" && "tick" in outcome.value) {
-      const job = this.#job(body.name);
-      job.retry = outcome.value.tick;
-      const state = this.#stateOfTick(job, job.retry);
-      this.#check(
-        ["failed", "timedOut", "interrupted"].includes(state),
-        `${body.name} is to retry a run that is ${state}`,
-      );
+      this.#cancelled(job, body, result as CommandResults["jobCancel"]);
+    if (body.kind === "jobFinish") this.#finished(job, body);
+    const { tick } = result as { tick: number };
+    if (body.kind === "jobTrigger") {
+      const waiting = job.requests.find(({ kind }) => kind === "trigger");
+      const isOwn = waiting ? waiting.tick === tick : !job.triggers.has(tick);
+      this.#check(isOwn && job.stateOf(tick) === "unknown", `${body.name} is triggered as ${tick}`);
+      job.triggers.add(tick);
+      job.request({ kind: "trigger", tick, dueAtMs: 0, isInPause: job.pausedAtMs !== null });
+    }
+    if (body.kind === "jobRetry") {
+      const state = job.stateOf(tick);
+      const mayRetry = ["failed", "timedOut", "interrupted"].includes(state);
+      this.#check(mayRetry, `${body.name} is to retry a run that is ${state}`);
+      job.request({ kind: "retry", tick, dueAtMs: 0 });
     }
   }
 
-  #started({ name, tick, attemptsMax }: BodyOf<"jobStart">, outcome: Outcome): void {
-    const job = this.#job(name);
+  #compare(name: string, model: JobModel): void {
+    const job = this.#tables.get("jobs", name);
+    if (job === undefined) return;
+    const state = { tables: this.#tables, meta: readMeta(this.#tables) };
+    const { requests } = viewJob(state, { name, job, nowMs: this.#nowMs });
+    // Version 14 replaces and drops requests, and lets every trigger start in a pause.
+    if (!this.#isExact) {
+      model.requests = requests.map(({ kind, tick, waitMs }) => {
+        return { kind, tick, dueAtMs: 0, isInPause: model.pausedAtMs !== null && waitMs === 0 };
+      });
+      return;
+    }
+    const shown = requests.map(({ kind, tick, waitMs }) => `${kind} ${tick} ${waitMs === 0}`);
+    const expected = model.requests.map(
+      (one) => `${one.kind} ${one.tick} ${model.isDue(one, this.#nowMs)}`,
+    );
+    this.#check(String(shown) === String(expected), `${name} shows [${shown}] for [${expected}]`);
+  }
+
+  #started(job: JobModel, command: BodyOf<"jobStart">, outcome: Outcome): void {
+    const { name, tick, attemptsMax, retry, schedule } = command;
     const previous = job.runs.find((run) => run.tick === tick);
-    const state = this.#stateOfTick(job, tick);
-    const isOfPause = job.pauses.some(({ from, to }) => from <= tick && tick <= to);
+    const state = job.stateOf(tick);
+    const attempt = (previous?.attempt ?? 0) + 1;
     const check = (isRight: boolean, what: string) =>
       this.#check(isRight, `tick ${tick} of ${name}, which is ${state}, ${what}`);
+    const request = job.requests.find((one) => one.tick === tick);
+    const isRequested =
+      request !== undefined &&
+      (job.isDue(request, this.#nowMs) || (!this.#isExact && request.kind === "trigger")) &&
+      (request.kind !== "automatic" || retry !== undefined || attempt <= attemptsMax);
+    const isOfPause =
+      job.pauses.some(({ from, to }) => from <= tick && tick <= to) ||
+      (this.#isExact && schedule !== null && tick <= (job.pauses.at(-1)?.to ?? -1));
     if (!outcome.ok) {
       const { error } = outcome;
+      if (error.kind.startsWith("tick")) check(!isRequested || !this.#isExact, `is ${error.kind}`);
       if (error.kind === "tickTaken" && error.skipped !== undefined) {
         this.counts["job.skipped"]++;
         const isTrue = {
-          paused: job.pausedAtMs !== null && tick !== job.trigger,
-          wasPaused: previous === undefined && isOfPause,
-          withdrawn: job.withdrawn.has(tick),
+          paused: job.pausedAtMs !== null && !(isRequested && request.kind === "trigger"),
+          wasPaused: isOfPause && (previous === undefined || tick < job.highest),
+          withdrawn: job.triggers.has(tick) && previous === undefined && request === undefined,
         }[error.skipped];
         check(isTrue, `is skipped as ${error.skipped}`);
       } else if (error.kind === "tickTaken") {
@@ -106,138 +153,118 @@ export class JobAudit {
         check(error.run?.outcome === state, `is reported as ${error.run?.outcome}`);
       } else if (error.kind === "tickBehind") {
         this.counts["job.behind"]++;
-        check(tick < highestOf(job) && tick !== job.trigger, "is reported as behind");
-      } else if (error.kind === "jobBlocked") this.counts["job.blocked"]++;
+        check(tick < job.highest && request?.kind !== "trigger", "is reported as behind");
+      } else if (error.kind === "tickOfOldTrigger")
+        check(job.triggers.has(tick), "is taken for a trigger");
+      else if (error.kind === "jobBlocked") this.counts["job.blocked"]++;
       return;
     }
-    const { fence, attempt, triggered = false } = outcome.value as CommandResults["jobStart"];
-    const isRequested = job.trigger === tick;
-    const isTriggered = isRequested || previous?.isTriggered === true;
-    check(triggered === isTriggered, `starts with triggered: ${triggered}`);
+
+    const result = outcome.value as CommandResults["jobStart"];
+    const { fence, triggered = false, overtaken = [] } = result;
+    const isNew = !job.triggers.has(tick) && tick > job.highest;
+    const isMadeUp =
+      tick === job.highest && state === "interrupted" && attempt <= attemptsMax && !previous?.retry;
+    check(triggered === job.triggers.has(tick), `starts with triggered: ${triggered}`);
+    check(isRequested || isNew || isMadeUp, "starts although it is not new");
     check(isRequested || job.pausedAtMs === null, "starts in a pause");
-    check(isRequested || previous !== undefined || !isOfPause, "starts after its pause");
-    check(!job.withdrawn.has(tick), "starts although it was withdrawn");
+    check(!isNew || !isOfPause, "starts after its pause");
     check(state !== "succeeded", "starts again");
-    check(this.#held.has(fence), "starts without the lock");
-    check(!job.runs.some((run) => this.#held.has(run.fence)), "starts during another run");
-    check(attempt === (previous?.attempt ?? 0) + 1, `starts as attempt ${attempt}`);
-    if (isRequested) this.counts["job.triggered"]++;
-    else if (job.retry === tick) this.counts["job.retried"]++;
-    else if (isTriggered || tick <= highestOf(job)) {
-      this.counts["job.madeUp"]++;
-      const isMadeUp = tick === highestOf(job) && state === "interrupted" && attempt <= attemptsMax;
-      check(isMadeUp, "starts although it is not new");
-    }
+    check(this.#isHeld(name, fence), "starts without the lock");
+    check(job.current === undefined, "starts during another run");
+    check(result.attempt === attempt, `starts as attempt ${result.attempt}`);
+    const { clusterTimeMs } = readMeta(this.#tables);
+    check(clusterTimeMs >= (job.stopping?.untilMs ?? 0), "starts while a cancelled run may stop");
+    if (request?.kind === "trigger") this.counts["job.triggered"]++;
+    else if (request?.kind === "retry") this.counts["job.retried"]++;
+    else if (!isNew) this.counts["job.madeUp"]++;
+
     job.exists = true;
-    add(job, { tick, attempt, fence, isTriggered });
+    const failures = request ? (request.failures ?? 0) : attempt - 1;
+    const terms = this.#isExact && { retry, attemptsMax, graceMs: command.graceMs };
+    const dropped = job.start({
+      tick,
+      attempt,
+      fence,
+      failures,
+      startedAtMs: this.#nowMs,
+      ...terms,
+    });
+    this.counts["job.overtaken"] += dropped.length;
+    check(String(overtaken) === String(dropped), `reports [${overtaken}] for [${dropped}]`);
   }
 
-  #triggered({ name }: BodyOf<"jobTrigger">, { tick }: CommandResults["jobTrigger"]): void {
-    const job = this.#job(name);
-    const isUsed = job.withdrawn.has(tick) || job.runs.some((run) => run.tick === tick);
-    this.#check(!isUsed && (job.trigger ?? tick) === tick, `${name} is triggered as tick ${tick}`);
-    job.trigger = tick;
-  }
+  #cancelled(
+    job: JobModel,
+    command: BodyOf<"jobCancel">,
+    result: CommandResults["jobCancel"],
+  ): void {
+    const { name, tick } = command;
+    const isMeant = (one: { tick: number }) => (tick ?? one.tick) === one.tick;
+    const withdrawn = job.requests.filter(isMeant).map((one) => one.tick);
+    const isSame = String(withdrawn.toSorted()) === String(result.withdrawn.toSorted());
+    this.#check(isSame, `${name} withdraws [${result.withdrawn}] for [${withdrawn}]`);
+    this.counts["job.withdrawn"] += withdrawn.length;
+    job.requests = job.requests.filter((one) => !isMeant(one));
 
-  #cancelled({ name, tick }: BodyOf<"jobCancel">, result: CommandResults["jobCancel"]): void {
-    const job = this.#job(name);
-    const isMeant = (one: number | null) => one !== null && (tick ?? one) === one;
     const run = job.runs.find(({ fence }) => fence === result.run?.fence);
     if (run !== undefined) {
       this.counts["job.cancelled"]++;
-      const state = this.#stateOf(run);
+      const isRunning = run === job.current;
+      const mayBeRepeated =
+        job.stateOf(run.tick) === "interrupted" && !run.retry && run.attemptsMax !== 1;
       this.#check(
-        state === "interrupted" && isMeant(run.tick),
-        `${name} cancels tick ${run.tick}, which is then ${state}`,
+        isMeant(run) && (isRunning || mayBeRepeated) && !this.#isHeld(name, run.fence),
+        `${name} cancels tick ${run.tick}, which is ${job.stateOf(run.tick)}`,
       );
-      run.end = "failed";
+      const untilMs = readMeta(this.#tables).clusterTimeMs + (run.graceMs ?? 5_000);
+      if (isRunning && this.#isExact) job.stopping = { fence: run.fence, untilMs };
+      job.cancel(run);
     }
-    const isRunning = job.runs.some((one) => isMeant(one.tick) && this.#stateOf(one) === "running");
-    this.#check(!isRunning, `${name} still runs after a cancellation`);
-    if (isMeant(job.retry)) job.retry = null;
-    if (job.trigger === null || !isMeant(job.trigger)) return;
-    this.counts["job.withdrawn"]++;
-    job.withdrawn.add(job.trigger);
-    job.trigger = null;
+    const { current } = job;
+    this.#check(!current || !isMeant(current), `${name} still runs after a cancellation`);
   }
 
-  #finished({ name, fence, outcome }: BodyOf<"jobFinish">, wasHeld: boolean): void {
-    const job = this.#job(name);
+  #finished(job: JobModel, { name, fence, outcome }: BodyOf<"jobFinish">): void {
     const run = job.runs.find((one) => one.fence === fence);
     this.#check(
-      run !== undefined && (run.end ?? outcome) === outcome && !this.#held.has(fence),
-      `the run ${fence} of ${name} is finished as ${outcome}, and is ${this.#stateOf(run)}`,
+      run !== undefined && (run.outcome ?? outcome) === outcome && !this.#isHeld(name, fence),
+      `the run ${fence} of ${name} is finished as ${outcome}, and is ${run?.outcome}`,
     );
-    if (!wasHeld) this.counts["job.finishedLate"]++;
-    if (run !== undefined) run.end = outcome;
+    if (run !== job.current) this.counts["job.finishedLate"]++;
+    if (run !== undefined && run.outcome === undefined)
+      job.end(run, { outcome, atMs: this.#nowMs });
   }
 
   /** A write of `locks.once`. */
-  #put({ key, value, guard }: BodyOf<"configPut">, outcome: Outcome): void {
-    const job = this.#job(key.slice(0, key.lastIndexOf("/")));
-    const { tick, attempt, fence, outcome: end } = JSON.parse(Buffer.from(value).toString());
-    if (!outcome.ok) {
-      if (guard !== undefined && outcome.error.kind === "revisionMismatch")
+  #put(job: JobModel, { key, value, guard }: BodyOf<"configPut">, result: Outcome): void {
+    const { tick, attempt, fence, outcome } = JSON.parse(Buffer.from(value).toString());
+    if (!result.ok) {
+      if (guard !== undefined && result.error.kind === "revisionMismatch")
         this.counts["job.oldClaimsRejected"]++;
     } else if (guard === undefined) {
       const run = job.runs.find((one) => one.fence === fence);
-      if (run !== undefined) run.end = end;
+      if (run !== undefined && run.outcome === undefined)
+        job.end(run, { outcome, atMs: this.#nowMs });
     } else {
-      const state = this.#stateOfTick(job, tick);
-      const isRerun = tick === highestOf(job) && attempt > 1 && state === "interrupted";
+      const state = job.stateOf(tick);
+      const isRerun = tick === job.highest && attempt > 1 && state === "interrupted";
       this.#check(
-        !job.exists || tick > highestOf(job) || isRerun,
-        `${key} claims tick ${tick}, which is ${state}, after tick ${highestOf(job)}`,
+        !job.exists || tick > job.highest || isRerun,
+        `${key} claims tick ${tick}, which is ${state}, after tick ${job.highest}`,
       );
       this.#check(job.pausedAtMs === null, `${key} claims tick ${tick} in a pause`);
-      add(job, { tick, attempt, fence });
+      job.start({ tick, attempt, fence, failures: 0, startedAtMs: this.#nowMs });
     }
   }
 
-  #stateOfTick({ runs }: Job, tick: number | null): string {
-    const attempts = runs.filter((run) => run.tick === tick);
-    const isSettled = attempts.some(({ end }) => end === "succeeded");
-    return isSettled ? "succeeded" : this.#stateOf(attempts[0]);
-  }
-
-  #stateOf(run: Run | undefined): string {
-    if (run === undefined) return "unknown";
-    return run.end ?? (this.#held.has(run.fence) ? "running" : "interrupted");
-  }
-
-  #job(name: string): Job {
-    const job = this.#jobs.get(name) ?? {
-      runs: [],
-      retry: null,
-      exists: false,
-      trigger: null,
-      withdrawn: new Set(),
-      pausedAtMs: null,
-      pauses: [],
-    };
-    this.#jobs.set(name, job);
-    return job;
+  #isHeld(name: string, fence: number): boolean {
+    const hold = readLock(this.#tables, name).holders.find((one) => one.fence === fence);
+    const { clusterTimeMs } = readMeta(this.#tables);
+    return hold !== undefined && liveLease(this.#tables, hold.leaseId, clusterTimeMs) !== undefined;
   }
 
   #check(isRight: boolean, detail: string): void {
     if (!isRight) this.findings.push({ check: "scheduled jobs", detail });
   }
-}
-
-function highestOf({ runs }: Job): number {
-  return Math.max(...runs.filter(({ isTriggered }) => !isTriggered).map(({ tick }) => tick));
-}
-
-function resume(job: Job, to: number): void {
-  if (job.pausedAtMs === null) return;
-  // If the clock went back, the ticks that are yet to come belong to no pause.
-  const earlier = job.pauses.map((pause) => ({ ...pause, to: Math.min(pause.to, to) }));
-  job.pauses = [...earlier, { from: job.pausedAtMs, to }].slice(-10);
-  job.pausedAtMs = null;
-}
-
-function add(job: Job, run: Run): void {
-  job.runs.unshift(run);
-  if (job.retry === run.tick) job.retry = null;
-  if (job.trigger === run.tick) job.trigger = null;
 }

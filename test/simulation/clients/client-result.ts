@@ -60,6 +60,7 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
     case "jobNotFound":
     case "runNotFound":
     case "tickTaken":
+    case "tickOfOldTrigger":
     case "jobBlocked":
     case "tickBehind":
     case "runConflict":

@@ -8,6 +8,13 @@ const periodMs = 700;
 /** Old code runs the first job too. The second is sometimes removed. */
 const [shared, removable] = ["j0", "j1"];
 const legacyKey = `${shared}/last-run`;
+const repeats = [
+  { attemptsMax: 1 },
+  { attemptsMax: 3 },
+  { attemptsMax: 3, graceMs: 100 },
+  { retry: { attempts: 3, delayMs: 0, afterFailure: false }, graceMs: 100 },
+  { retry: { attempts: 3, delayMs: 20, afterFailure: true }, graceMs: 100 },
+];
 
 export function* withJob(random: RandomStream, nowMs: number): Scenario {
   if (random.chance(0.25)) return yield* withTicksOfTheClock(random);
@@ -20,7 +27,7 @@ export function* withJob(random: RandomStream, nowMs: number): Scenario {
   /** A run whose success reaches the cluster only after the next attempt has started. */
   let delayedFence: number | undefined;
   for (let left = random.integer(2, 3); left > 0; left--) {
-    const terms = { ttlMs: random.integer(500, 900), attemptsMax: random.pick([1, 3, 3]) };
+    const terms = { ttlMs: random.integer(500, 900), ...random.pick(repeats) };
     const run = yield make.startJob(name, tick, terms);
     if (run !== undefined && "fence" in run) {
       if (delayedFence !== undefined) yield make.finishJob(name, delayedFence, "succeeded");

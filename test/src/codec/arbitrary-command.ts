@@ -331,6 +331,17 @@ const seen = byKey({ revision: fc.option(count.map(toRevision)) });
 
 /** The fields that a body may lack. */
 const optionalFields: { readonly [Kind in keyof Rows]?: Record<string, fc.Arbitrary<unknown>> } = {
+  jobStart: {
+    retry: fc.record(
+      {
+        attempts: fc.integer({ min: 2, max: 100 }),
+        delayMs: fc.nat(86_400_000),
+        afterFailure: fc.boolean(),
+      },
+      { noNullPrototype: true },
+    ),
+    graceMs: fc.nat(86_400_000),
+  },
   configPut: { guard, override },
   configDelete: { guard, override },
   configDeleteRange: { inParts: fc.constant(true), override },

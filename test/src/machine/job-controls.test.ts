@@ -66,15 +66,16 @@ describe("a pause", () => {
     expect([first.missed, second.missed]).toEqual([1, 3]);
   });
 
-  test("is remembered through the next pause, and a tick between the two still starts", () => {
+  test("is remembered through the next pause, and a named tick between the two still starts", () => {
     const jobs = hourlyJob();
     for (let count = 0; count < 2; count++) {
       jobs.pause();
       jobs.advance(hour).resume();
       jobs.advance(hour);
     }
-    for (const hours of [1, 3]) expect(jobs.start(...at(hours)).error.skipped).toBe("wasPaused");
-    expect(jobs.start(...at(2)).ok).toBe(true);
+    for (const hours of [1, 3])
+      expect(jobs.start(t0 + hours * hour).error.skipped).toBe("wasPaused");
+    expect(jobs.start(t0 + 2 * hour).ok).toBe(true);
   });
 
   test("is forgotten after ten later ones", () => {
@@ -84,8 +85,8 @@ describe("a pause", () => {
       jobs.advance(hour).resume();
     }
     expect(jobs.job().skipped).toHaveLength(10);
-    expect(jobs.start(...at(2)).error.skipped).toBe("wasPaused");
-    expect(jobs.start(...at(1)).ok).toBe(true);
+    expect(jobs.start(t0 + 2 * hour).error.skipped).toBe("wasPaused");
+    expect(jobs.start(t0 + hour).ok).toBe(true);
     jobs.expectCounted();
   });
 
@@ -112,25 +113,32 @@ describe("a pause", () => {
     for (const tick of ticks) jobs.complete(tick);
   });
 
-  describe.each([
-    [
-      "before it",
-      (jobs) => {
-        jobs.advance(hour).pause();
-        jobs.start(...at(1));
-      },
-    ],
-    [
-      "after it, which a fast clock has tried in it,",
-      (jobs) => {
-        jobs.pause();
-        for (const hours of [1, 2]) jobs.start(...at(hours));
-      },
-    ],
-  ])("leaves a tick %s", (_, pause) => {
+  test("ends a tick that was due before it, which counts as missed once", () => {
+    const jobs = hourlyJob();
+    jobs.advance(hour).pause();
+    jobs.advance(minute).resume();
+    for (const _ of [1, 2]) expect(jobs.start(...at(1)).error.skipped).toBe("wasPaused");
+    expect(jobs.job(t0 + 2 * hour)).toMatchObject({ missed: 1, health: "ok" });
+    expect(jobs.begin(...at(2)).missed).toBe(0);
+  });
+
+  test("leaves a fixed period due until that period is over", () => {
+    const every = (hours) => ({
+      schedule: { ...hourly(t0 + (hours + 1) * hour), cron: "@every 1h" },
+    });
+    const jobs = new Jobs();
+    jobs.complete(t0, "succeeded", every(0));
+    jobs.advance(2 * hour + minute).pause();
+    jobs.advance(minute).resume();
+    expect(jobs.start(t0 + hour, every(1)).error.skipped).toBe("wasPaused");
+    expect(jobs.start(t0 + 2 * hour, every(2)).ok).toBe(true);
+  });
+
+  describe("leaves a tick after it, which a fast clock has tried in it,", () => {
     const resumed = () => {
       const jobs = hourlyJob();
-      pause(jobs);
+      jobs.pause();
+      for (const hours of [1, 2]) jobs.start(...at(hours));
       jobs.advance(minute).resume();
       return jobs;
     };
@@ -189,17 +197,14 @@ describe("a pause", () => {
   test.each([
     ["the rerun of an interruption", (jobs) => jobs.crash()],
     ["a requested retry", (jobs, run) => [jobs.finish(run, "failed"), jobs.retry()]],
-  ])("postpones %s, and its end wakes the schedulers", (_, end) => {
+  ])("postpones %s", (_, end) => {
     const jobs = new Jobs();
     const run = jobs.begin(...at(0));
     jobs.pause();
     end(jobs, run);
-    const before = jobs.tables.get("jobs", "j");
     expect(jobs.start(...at(0)).error.skipped).toBe("paused");
-    expect(jobs.tables.get("jobs", "j")).toEqual(before);
-    const from = jobs.revision + 1;
+    expect(jobs.job().requests).toMatchObject([{ tick: t0, attempt: 2, waitMs: null }]);
     jobs.resume();
-    expect(jobs.told(from).join()).toContain("lockReleased");
     expect(jobs.begin(...at(0)).attempt).toBe(2);
   });
 
@@ -286,15 +291,46 @@ describe("a cancellation", () => {
     const left = (tick) => {
       const jobs = prepare();
       const { run, withdrawn } = jobs.cancel({ tick }).value;
-      const { retry, trigger } = jobs.tables.get("jobs", "j");
-      return [run?.tick, withdrawn, jobs.outcomes()[0], retry?.tick, trigger?.tick];
+      return [run?.tick, withdrawn, jobs.outcomes()[0], jobs.waiting()];
     };
-    const [none, asked] = [undefined, t0 + 1];
-    expect(left(null)).toEqual([2, [asked, 1], "2.1 failed", none, none]);
-    expect(left(2)).toEqual([2, [], "2.1 failed", 1, asked]);
-    expect(left(1)).toEqual([none, [1], "2.1 running", none, asked]);
-    expect(left(asked)).toEqual([none, [asked], "2.1 running", 1, none]);
+    const [none, trigger] = [undefined, t0 + 1];
+    expect(left(null)).toEqual([2, [1, trigger], "2.1 failed", []]);
+    expect(left(2)).toEqual([2, [], "2.1 failed", [1, trigger]]);
+    expect(left(1)).toEqual([none, [1], "2.1 running", [trigger]]);
+    expect(left(trigger)).toEqual([none, [trigger], "2.1 running", [1]]);
     expect(prepare().cancel({ tick: 3 }).error.kind).toBe("nothingToCancel");
+  });
+
+  test.each([
+    ["its runner reports its end", (jobs, run) => jobs.finish(run, "interrupted")],
+    ["its lease and its grace are over", (jobs) => jobs.advance(2).tick()],
+  ])("keeps the lock from the next run and from other holders until %s", (_, stop) => {
+    const jobs = new Jobs();
+    const run = jobs.begin(1, { graceMs: 70_000 });
+    jobs.cancel();
+    jobs.advance(79_999);
+    expect(jobs.start(2).error).toMatchObject({ kind: "jobBlocked", run: { cancelled: true } });
+    expect(jobs.run(make.acquire("j")).error.kind).toBe("lockHeld");
+    stop(jobs, run);
+    expect([jobs.start(2).ok, jobs.outcomes()]).toEqual([true, ["2.1 running", "1.1 failed"]]);
+    jobs.expectCounted();
+  });
+
+  test.each([
+    ["allowed no rerun", { attemptsMax: 1 }],
+    ["awaited a rerun", { retry: { attempts: 3, delayMs: 0, afterFailure: false } }],
+  ])("leaves a crashed run that %s interrupted, and the job failing", (_, terms) => {
+    const jobs = new Jobs();
+    jobs.begin(1, terms);
+    jobs.crash();
+    jobs.trigger();
+    expect(jobs.cancel().value.run).toBeNull();
+    expect([jobs.outcomes(), jobs.waiting(), jobs.health()]).toEqual([
+      ["1.1 interrupted"],
+      [],
+      "failing",
+    ]);
+    expect(jobs.start(1, terms).error.kind).toBe("tickTaken");
   });
 
   test("leaves a run that has ended as it is", () => {
@@ -314,6 +350,7 @@ describe("a cancellation", () => {
     jobs.once(1);
     jobs.cancel();
     expect(jobs.legacy().outcome).toBe("failed");
+    jobs.advance(15_001);
     expect(jobs.once(1, { attempt: 2 }).error).toBe("revisionMismatch");
   });
 });
@@ -339,12 +376,12 @@ describe("a trigger", () => {
     const from = jobs.revision + 1;
     const { tick } = jobs.trigger("why").value;
     expect(tick).toBe(t0 + 2 * hour + 1);
-    expect(jobs.told(from).join()).toContain("lockReleased");
-    expect(jobs.job().retry).toMatchObject({ tick, triggered: true, reason: "why" });
+    expect(jobs.told(from)).toEqual([]);
+    expect(jobs.job().requests).toMatchObject([{ kind: "trigger", tick, reason: "why" }]);
     const terms = { schedule: hourly(t0 + 3 * hour), missed: { after: t0, count: 2 } };
     const run = jobs.begin(tick, terms);
     expect(run).toMatchObject({ attempt: 1, missed: 0, triggered: true });
-    expect(jobs.job()).toMatchObject({ tick: t0, retry: null, schedule: hourly(t0 + hour) });
+    expect(jobs.job()).toMatchObject({ tick: t0, requests: [], schedule: hourly(t0 + hour) });
     jobs.finish(run);
     expect(jobs.start(tick).error.run).toMatchObject({ outcome: "succeeded", triggered: true });
     for (const hours of [1, 2]) {
@@ -391,29 +428,53 @@ describe("a trigger", () => {
     expect(jobs.tables.get("jobs", "j")).toEqual(before);
   });
 
-  test("is shown before a waiting retry, which it does not replace", () => {
+  test("starts once, however many runs have followed it", () => {
     const jobs = new Jobs();
-    jobs.complete(1, "failed");
-    const { tick } = jobs.trigger().value;
-    jobs.retry(1);
-    expect(jobs.job().retry.tick).toBe(tick);
-    jobs.complete(tick);
-    expect(jobs.job().retry).toEqual({ tick: 1, by: null, atMs: t0 });
+    jobs.complete(t0 - hour);
+    const ticks = Array.from({ length: 25 }, (_, count) => {
+      const { tick } = jobs.trigger().value;
+      if (count % 2 === 0) jobs.complete(tick);
+      else jobs.cancel();
+      return tick;
+    });
+    for (const tick of ticks.slice(0, 2))
+      expect(jobs.start(tick).error.kind).toBe("tickOfOldTrigger");
+    expect(jobs.begin(t0 - minute).attempt).toBe(1);
   });
 
-  test("starts in a pause, where no interrupted tick is shown as the highest while it waits", () => {
+  test("waits in the order of the requests, of which a job takes ten", () => {
     const jobs = new Jobs();
-    jobs.begin(1);
-    jobs.pause();
+    for (let tick = 1; tick <= 10; tick++) jobs.complete(tick, "failed");
+    jobs.retry(7);
     const { tick } = jobs.trigger().value;
-    expect(jobs.job().tick).toBe(1);
-    jobs.crash();
-    expect(jobs.job().tick).toBeNull();
-    jobs.resume();
-    expect(jobs.job().tick).toBe(1);
+    for (const one of [1, 2, 3, 4, 5, 6, 7, 8, 9]) jobs.retry(one);
+    expect(jobs.waiting()).toEqual([7, tick, 1, 2, 3, 4, 5, 6, 8, 9]);
+    expect(jobs.retry(10).error).toEqual({ kind: "limitReached", limit: "jobRequests", max: 10 });
+    jobs.expectCounted();
+  });
+
+  test("starts in a pause only if it was requested in that pause", () => {
+    const jobs = hourlyJob();
+    const { tick } = jobs.trigger().value;
     jobs.pause();
+    expect(jobs.start(tick).error.skipped).toBe("paused");
+    expect(jobs.trigger().value).toEqual({ changed: true, tick });
+    jobs.resume();
+    jobs.pause();
+    expect(jobs.start(tick).error.skipped).toBe("paused");
+    jobs.trigger();
     jobs.complete(tick);
-    expect(jobs.job().tick).toBe(1);
+  });
+
+  test("makes its job overdue if no scheduler takes it within a minute", () => {
+    const jobs = hourlyJob();
+    jobs.trigger();
+    expect([2 * minute, 2 * minute + 1].map((ms) => jobs.health(t0 + ms))).toEqual([
+      "ok",
+      "overdue",
+    ]);
+    jobs.pause();
+    expect(jobs.health(t0 + 3 * minute)).toBe("ok");
   });
 
   test("is not made up after an interruption, but is the tick that a retry repeats", () => {
@@ -467,7 +528,7 @@ describe("the controls", () => {
 
   test("audit a tick once if its interrupted run and its retry are cancelled together", () => {
     const jobs = new Jobs();
-    jobs.begin(1);
+    jobs.begin(1, { attemptsMax: 3 });
     jobs.crash();
     jobs.retry();
     jobs.as("ops", ["break"]);

@@ -26,6 +26,7 @@ export class Jobs extends MachineFixture {
   job = (wallTimeMs = t0) => answer(this.tables, { kind: "job", name: "j" }, { wallTimeMs }).value;
   health = (wallTimeMs) => this.job(wallTimeMs).health;
   outcomes = () => this.job().runs.map((run) => `${run.tick}.${run.attempt} ${run.outcome}`);
+  waiting = () => this.job().requests.map(({ tick }) => tick);
   legacy = () => JSON.parse(new TextDecoder().decode(this.tables.get("config", key).value));
 
   complete(tick, outcome = "succeeded", more = {}) {

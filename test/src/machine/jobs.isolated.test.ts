@@ -161,7 +161,7 @@ describe("a success that is recorded after the next attempt has started", () => 
     expect(jobs.retry().ok).toBe(true);
     jobs.apply({ kind: "clusterVersion", version: 9 });
     expect(jobs.start(1, again).error?.kind).toBe("tickTaken");
-    expect(jobs.job().retry).toBe(null);
+    expect(jobs.waiting()).toEqual([]);
   });
 });
 
@@ -223,7 +223,7 @@ describe("a retry", () => {
       jobs.complete(1, "timedOut");
       expect(jobs.start(1).error.run.attempt).toBe(attempt);
     }
-    expect(jobs.job()).toMatchObject({ tick: 3, retry: null, runs: { length: 10 } });
+    expect(jobs.job()).toMatchObject({ tick: 3, requests: [], runs: { length: 10 } });
     expect([2, 3].map((tick) => jobs.start(tick).error.kind)).toEqual(["tickBehind", "tickTaken"]);
     jobs.expectCounted();
   });
@@ -240,20 +240,15 @@ describe("a retry", () => {
     ]);
   });
 
-  test("wakes the watchers of a free lock, and does not disturb a run", () => {
+  test("takes no lock, and does not disturb a run", () => {
     const jobs = new Jobs();
     jobs.complete(1, "failed");
     jobs.retry();
-    expect(jobs.told(3)).toEqual([
-      "3 leaseGranted",
-      "3 lockGranted",
-      "4 lockReleased",
-      "4 leaseEnded",
-    ]);
+    expect(jobs.told(3)).toEqual([]);
     jobs.begin(2);
     jobs.retry(1);
-    expect([jobs.revision, jobs.start(1).error.kind]).toEqual([5, "jobBlocked"]);
-    expect(jobs.job().retry).toEqual({ tick: 1, by: null, atMs: t0 });
+    expect([jobs.revision, jobs.start(1).error.kind]).toEqual([3, "jobBlocked"]);
+    expect(jobs.job().requests).toMatchObject([{ kind: "retry", tick: 1, by: null, atMs: t0 }]);
   });
 
   test("outlasts the success of another tick", () => {
@@ -264,7 +259,7 @@ describe("a retry", () => {
     expect(jobs.start(1).ok).toBe(true);
   });
 
-  test("lapses when the run turns out to have succeeded, or is no longer kept", () => {
+  test("lapses when the run turns out to have succeeded, but not when it leaves the last runs", () => {
     const jobs = new Jobs();
     const run = jobs.begin(1);
     jobs.crash();
@@ -274,7 +269,7 @@ describe("a retry", () => {
     jobs.complete(2, "failed");
     jobs.retry();
     for (let tick = 3; tick <= 12; tick++) jobs.complete(tick);
-    expect([jobs.job().retry, jobs.start(2).error.kind]).toEqual([null, "tickBehind"]);
+    expect([jobs.waiting(), jobs.begin(2).attempt]).toEqual([[2], 2]);
   });
 });
 
@@ -583,7 +578,7 @@ test("a full store records no retry", () => {
   const jobs = new Jobs();
   jobs.complete(1, "failed");
   jobs.fill();
-  expect([jobs.retry().error?.kind, jobs.job().retry]).toEqual(["quotaExceeded", null]);
+  expect([jobs.retry().error?.kind, jobs.waiting()]).toEqual(["quotaExceeded", []]);
 });
 
 test("only the finish of one's own open run counts as a holder's write", () => {

@@ -1,14 +1,12 @@
-// The record of a job. No rule of locks or leases knows about jobs: whether a run without a
-// recorded end is still in progress is derived from its hold, whose fence never returns once it has
-// ended.
+// The runs of a job. No rule of locks or leases knows about jobs: whether a run without a recorded
+// end is still in progress is derived from its hold, whose fence never returns once it has ended.
 
 import type { ClusterTimeMs } from "../../raft/types.ts";
 import { liveLease } from "../leases/due.ts";
-import { jobErrorBytesMax, jobRunsMax } from "../limits.ts";
+import { jobErrorBytesMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import type { TableReader } from "../state/tables.ts";
-import { runEndingsSinceVersion } from "../versions.ts";
-import type { JobRecord, RunRecord, RunView } from "./types.ts";
+import type { RunRecord, RunView } from "./types.ts";
 
 /** The tables, and the time that decides which leases have expired. */
 export type JobState = {
@@ -16,16 +14,8 @@ export type JobState = {
   readonly meta: { readonly clusterTimeMs: ClusterTimeMs };
 };
 
-export const emptyJob: JobRecord = {
-  schedule: null,
-  runs: [],
-  missed: 0,
-  blocked: null,
-  retry: null,
-};
-
 /** The run that decides the state of a tick: its success, or else its latest attempt. */
-export function runOf({ runs }: JobRecord, tick: number): RunRecord | undefined {
+export function runOf(runs: readonly RunRecord[], tick: number): RunRecord | undefined {
   return runs.find((run) => run.tick === tick);
 }
 
@@ -47,48 +37,24 @@ export function newestOf<Run extends Ticked>(runs: readonly Run[]): Run | undefi
   return runs.find((run) => run === highest || run.triggered === true);
 }
 
-/** Adds a run that has just started. It fulfils the request for its tick. */
-export function withRun(before: JobRecord, run: RunRecord): JobRecord {
-  const job = before.trigger?.tick === run.tick ? withoutTrigger(before) : before;
-  const all = [run, ...job.runs];
-  const highest = highestOf(all);
-  const dropped = all.length > jobRunsMax ? all.findLast((one) => one !== highest) : undefined;
-  const runs = all.filter((one) => one !== dropped);
-  const { retry } = job;
-  const isPending = retry?.tick !== run.tick && runs.some(({ tick }) => tick === retry?.tick);
-  const isNewTick = run === highest && run.tick !== highestOf(job.runs)?.tick;
-  return { ...job, runs, retry: isPending ? retry : null, blocked: isNewTick ? null : job.blocked };
-}
-
-export function withoutTrigger({ trigger: _, ...job }: JobRecord): JobRecord {
-  return job;
-}
-
-/** Replaces the run that has the same fence. A success makes a retry of its tick needless. */
-export function withChanged(job: JobRecord, run: RunRecord): JobRecord {
-  const runs = job.runs.map((one) => (one.fence === run.fence ? run : one));
-  const isDone = run.end?.outcome === "succeeded" && job.retry?.tick === run.tick;
-  const isPending = !isDone && runs.some(({ tick }) => tick === job.retry?.tick);
-  return { ...job, runs, retry: isPending ? job.retry : null };
-}
-
 /**
  * Moves each success ahead of the later attempts of its tick. Suppose that attempt 1 expires, 2
  * starts, 1 records its success, and 2 expires: the tick is done, and must not start a third time.
  * Clients also take a tick's first run for its state, and runs are dropped from the end, so a
  * success outlasts the attempts that it overrules.
  */
-export function withSuccessesFirst(job: JobRecord, clusterVersion: number): JobRecord {
-  if (clusterVersion < runEndingsSinceVersion) return job;
-  let settled = job;
-  for (const run of job.runs) {
-    if (run.end?.outcome !== "succeeded") continue;
-    const first = settled.runs.findIndex(({ tick }) => tick === run.tick);
-    if (settled.runs[first]?.end?.outcome === "succeeded") continue;
-    const runs = settled.runs.filter((one) => one !== run).toSpliced(first, 0, run);
-    settled = { ...settled, runs, retry: settled.retry?.tick === run.tick ? null : settled.retry };
+export function successesFirst(runs: readonly RunRecord[]): readonly RunRecord[] {
+  let ordered = runs;
+  for (const run of runs.filter(hasSucceeded)) {
+    const first = ordered.findIndex(({ tick }) => tick === run.tick);
+    if (!hasSucceeded(ordered[first]))
+      ordered = ordered.filter((one) => one !== run).toSpliced(first, 0, run);
   }
-  return settled;
+  return ordered;
+}
+
+export function hasSucceeded(run: RunRecord | undefined): boolean {
+  return run?.end?.outcome === "succeeded";
 }
 
 export function outcomeOf(state: JobState, name: string, run: RunRecord): RunView["outcome"] {
