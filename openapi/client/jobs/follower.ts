@@ -5,6 +5,9 @@ import type { Transport } from "../connection/transport.ts";
 /** Timers stop during a suspend, so a long wait reads the wall clock this often. */
 const clockCheckMs = 10_000;
 
+/** How long a request is left alone if the leader's clock has not reached its due time. */
+export const skewPauseMs = 1_000;
+
 /** Without notices, short waits are polled closely, and long ones every five seconds. */
 export function pollPauseMs(waitedMs: number): number {
   return Math.min(5_000, Math.max(100, waitedMs / 4));

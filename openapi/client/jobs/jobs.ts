@@ -31,8 +31,8 @@ export type JobControlOptions = WriteOptions & {
 export type JobClient = {
   /**
    * Runs `job` on a cron schedule. Call it in every replica: each tick runs in one of them, and
-   * runs never overlap. By default, a missed or interrupted run is made up, so the job must be safe
-   * to repeat. A job that throws, or returns a failed `Result`, is recorded as failed.
+   * runs never overlap. A job that throws, or returns a failed `Result`, is recorded as failed. It
+   * must state with `rerun` or `retry` whether a tick may start again.
    *
    * The schedule outlasts outages and denied requests, and reports them to `onError`. It keeps the
    * process alive until it is stopped or the client is closed. Throws TypeError for an invalid
@@ -40,7 +40,8 @@ export type JobClient = {
    *
    * @example
    * ```ts
-   * client.jobs.schedule("reports/nightly", { cron: "30 2 * * *", timeZone: "Europe/Berlin" }, (hold, { tick }) =>
+   * const nightly = { cron: "30 2 * * *", timeZone: "Europe/Berlin", retry: { attempts: 5 } };
+   * client.jobs.schedule("reports/nightly", nightly, (hold, { tick }) =>
    *   client.config.put("reports/latest", tick, { guard: hold }),
    * );
    * ```
@@ -53,13 +54,14 @@ export type JobClient = {
   /**
    * Runs `job` for the current tick, in a process that crontab or a Kubernetes CronJob has started.
    * It succeeds only if the run does, or if another host is running this tick or has run it with
-   * success, or if a pause skips the tick. A trigger, or a retry of an earlier tick, runs first.
+   * success, or if a pause skips a tick of `cron` or `everyMs`. The job's requests that are due run
+   * first. With `retry`, the call lasts until the last attempt has ended.
    * Rejects with a TypeError for an invalid option; what `job` throws is the `cause` of
    * `job_failed`.
    *
    * @example
    * ```ts
-   * const result = await client.jobs.run("reports/hourly", { cron: "0 * * * *" }, (hold, { tick }) =>
+   * const result = await client.jobs.run("reports/hourly", { cron: "0 * * * *", rerun: true }, (hold, { tick }) =>
    *   client.config.put("reports/latest", tick, { guard: hold }),
    * );
    * if (!result.ok) throw new Error(result.error.detail, { cause: result.error.cause });
@@ -113,8 +115,8 @@ export type JobClient = {
     options?: WriteOptions & { readonly tick?: number },
   ) => CallResult<"retryJob">;
   /**
-   * Pauses a job in every replica. Its ticks are skipped, and reruns and retries wait for `resume`.
-   * A run in progress continues, and `trigger` still works. Requires permission to break the lock.
+   * Pauses a job in every replica. Its ticks are skipped, and its requests wait for `resume`. A run
+   * in progress continues, and a later `trigger` still works. Requires permission to break the lock.
    * Fails with `job_not_found`.
    *
    * @example
@@ -150,10 +152,11 @@ export type JobClient = {
    */
   readonly trigger: (name: string, options?: JobControlOptions) => CallResult<"triggerJob">;
   /**
-   * Ends the run in progress, and withdraws a trigger or a retry that has not started. With `tick`,
-   * it leaves other ticks alone. The run's signal aborts, its guarded writes fail, and its tick runs
-   * again only if it is retried. Code that ignores the signal keeps running. Requires permission to
-   * break the lock. Fails with `run_not_found` if there is nothing to cancel.
+   * Ends the run in progress, and withdraws the triggers, retries and automatic attempts that wait.
+   * With `tick`, it leaves other ticks alone. The run's signal aborts, its guarded writes fail, and
+   * its tick runs again only if it is retried. The next run waits until this one has returned or
+   * used up its `graceMs`. Requires permission to break the lock. Fails with `run_not_found` if there
+   * is nothing to cancel.
    *
    * @example
    * ```ts

@@ -1,13 +1,13 @@
 /** `jobs.run` and `keyhold job once`: one tick, in a process that another scheduler has started. */
 
-import { linkedController } from "../base/signals.ts";
+import { linkedController, pause } from "../base/signals.ts";
 import type { Transport } from "../connection/transport.ts";
 import { momentOf } from "../environment.ts";
 import { aborted, lastErrorIn } from "../errors.ts";
 import { checkedOption, timeMsMax } from "../options.ts";
 import { err, ok, type Result } from "../result.ts";
 import { logTextOf } from "./failure-text.ts";
-import { JobFollower, pollPauseMs } from "./follower.ts";
+import { JobFollower, pollPauseMs, skewPauseMs } from "./follower.ts";
 import {
   type JobError,
   type JobFunction,
@@ -32,7 +32,7 @@ export async function runOnce<Value>(
   job: JobFunction<Value>,
 ): Promise<Result<JobOutcome<Value>, JobError>> {
   const { transport } = parts;
-  const { clock, warn } = transport.settings.environment;
+  const { clock } = transport.settings.environment;
   const nowMs = momentOf(clock).wallTimeMs;
   const { tick, timetable } = tickOf(options, nowMs);
   if (options.waitMs !== undefined)
@@ -40,11 +40,7 @@ export async function runOnce<Value>(
   const runner = new JobRunner(parts, { name, options, timetable, job });
 
   const lateMs = timetable === undefined ? 0 : nowMs - tick;
-  const warnOfTime = () => {
-    if (timetable !== undefined && !timetable.isPeriodic)
-      warn?.(offSchedule(name, timetable, nowMs));
-  };
-  if (lateMs > slowStartMs) warnOfTime();
+  const isOffSchedule = timetable !== undefined && !timetable.isPeriodic && lateMs > slowStartMs;
 
   const { controller, unlink } = linkedController([transport.closed, options.signal]);
   const follower = new JobFollower(transport, name);
@@ -60,9 +56,11 @@ export async function runOnce<Value>(
       tick,
       lateMs,
     });
-    const isSkipped = result.ok && !result.value.ran && !result.value.paused;
-    if (isSkipped && lateMs > punctualMs && lateMs <= slowStartMs) warnOfTime();
-    return result;
+    if (!isOffSchedule || !result.ok || result.value.ran) return result;
+    // A run that had not ended when this call began is no sign of a wrong schedule.
+    const { endedAt = null } = result.value.run ?? {};
+    if (endedAt === null || Date.parse(endedAt) > nowMs) return result;
+    return err(runner.error("tick_taken", tick, offSchedule(timetable, nowMs)));
   } finally {
     follower.close();
     unlink();
@@ -92,15 +90,19 @@ async function settleTick<Value>(
   const checkRenewal =
     options.waitMs === undefined ? renewalCheck(transport, call.name, halt) : undefined;
   const isTooLate = options.catchUp === false && call.lateMs > punctualMs;
-  const beganMs = clock.monotonicMs();
+  let beganMs = clock.monotonicMs();
   const waitedMs = () => clock.monotonicMs() - beganMs;
-  let mayRetry = true;
+  /** The other ticks whose requests this call has tried. */
+  const tried = new Set([tick]);
+  /** The error of this call's last attempt, while it waits for the next. */
+  let lastFailure: JobError | undefined;
   /** While this run lasts, another start would only cost a write and get the same outcome. */
   let awaited: { readonly fence: number; readonly outcome: TickOutcome<Value> } | undefined;
 
   for (;;) {
     const unrecorded = await runner.flush({ signal: halt });
     const found = unrecorded ? err(unrecorded) : await runner.read(halt, follower.beforeRead());
+    if (halt.aborted && lastFailure !== undefined) return err(lastFailure);
     if (halt.aborted) {
       const { detail } = aborted(undefined, found.ok ? undefined : lastErrorIn(found.error));
       return err(runner.error("aborted", tick, `was not started: ${detail}`));
@@ -111,12 +113,23 @@ async function settleTick<Value>(
     const running = record?.runs.find(({ outcome }) => outcome === "running");
     const own = record?.runs.find((run) => run.tick === tick);
 
-    // No other process would act on a retry or a trigger, and the next call is for another tick.
-    const { tick: retried = tick, triggered = false } = record?.retry ?? {};
-    if ((triggered ? retried !== tick : retried < tick) && mayRetry) {
-      mayRetry = false;
-      const outcome = await runner.take(retried, record);
+    // No other process would act on a request, and the next call is for another tick.
+    const requests = runner.requestsIn(record);
+    const other = requests.find(
+      (one) => one.waitMs === 0 && !tried.has(one.tick) && (one.triggered || one.tick < tick),
+    );
+    if (other !== undefined && running === undefined) {
+      tried.add(other.tick);
+      const outcome = await runner.take(other.tick, record);
       if (outcome.kind === "ran" && !outcome.result.ok) warn?.(logTextOf(outcome.result.error));
+      beganMs = clock.monotonicMs();
+      continue;
+    }
+    const request = requests.find((one) => one.tick === tick);
+    if (request?.waitMs) {
+      const dueMs = clock.monotonicMs() + request.waitMs;
+      await follower.wait(pollPauseMs(request.waitMs), () => dueMs - clock.monotonicMs(), halt);
+      beganMs = clock.monotonicMs();
       continue;
     }
     if (isTooLate && own === undefined && !isInPause(record, tick))
@@ -130,11 +143,16 @@ async function settleTick<Value>(
         : await runner.take(tick, record);
     awaited = running && { fence: running.fence, outcome };
     if (outcome.kind === "ran") {
-      if (outcome.missed !== undefined) warn?.(outcome.missed.detail);
+      for (const { detail } of outcome.missed) warn?.(detail);
       const previous = record?.runs.find((run) => run.tick === record.tick && run.tick < tick);
       const passedOver = previous?.outcome === "interrupted" && runner.failureOf(previous);
       if (passedOver) warn?.(passedOver.detail);
-      return outcome.result;
+      const { result } = outcome;
+      const isRetried = !result.ok && options.retry && result.error.retryInMs !== undefined;
+      if (!isRetried || halt.aborted) return result;
+      lastFailure = result.error;
+      warn?.(logTextOf(lastFailure));
+      continue;
     }
 
     if (outcome.kind === "skipped") {
@@ -142,6 +160,11 @@ async function settleTick<Value>(
         return err(runner.error("job_cancelled", tick, "was cancelled before it started"));
       const why =
         outcome.cause === "paused" ? pauseTextOf(record?.paused) : "was paused when it was due";
+      // A scheduler's calls go on during a pause. A caller that names a tick expects that one to run.
+      if (options.tick !== undefined || own !== undefined)
+        return err(
+          lastFailure ?? runner.error("job_blocked", tick, `cannot start, because the job ${why}`),
+        );
       warn?.(`${runner.subjectOf(tick)} is skipped, because the job ${why}`);
       return ok({ ran: false, tick, run: null, paused: true });
     }
@@ -152,7 +175,13 @@ async function settleTick<Value>(
       // Only a read reveals a run's error.
       const known = record?.runs.find((one) => one.fence === run?.fence && one.error !== null);
       const failure = run === null ? undefined : runner.failureOf(known ?? run);
-      if (failure !== undefined) return err(failure);
+      if (failure !== undefined) {
+        // The run may have ended since the read, or the leader's clock may be behind this node's.
+        const isNews = record !== undefined && own?.outcome !== run?.outcome;
+        if (options.rerun === false || !(isNews || request !== undefined)) return err(failure);
+        if (!isNews) await pause(clock, skewPauseMs, halt);
+        continue;
+      }
       if (run?.outcome !== "running") return ok({ ran: false, tick, run });
       const recheckMs = await checkRenewal?.(run);
       if (recheckMs !== undefined) untilMs = Math.max(waitMs, waitedMs() + recheckMs);
@@ -167,15 +196,12 @@ async function settleTick<Value>(
   }
 }
 
-function offSchedule(
-  name: string,
-  { cron, timeZone, latest, after }: Timetable,
-  nowMs: number,
-): string {
-  const [now, tick, next] = [nowMs, latest(nowMs), after(nowMs)].map((timeMs) =>
+/** Continues a sentence whose subject is the tick. */
+function offSchedule({ cron, timeZone, after }: Timetable, nowMs: number): string {
+  const [now, next] = [nowMs, after(nowMs)].map((timeMs) =>
     new Date(timeMs).toISOString().replace(/\.\d+/, ""),
   );
-  return `job ${name} was called at ${now}, when ${JSON.stringify(cron)} in ${timeZone} is not due. The call counts for tick ${tick}, and does nothing if that has run; the next tick is ${next}. Check that the job has the expression and the time zone of its crontab or CronJob.`;
+  return `is already done, so nothing ran. At ${now}, ${JSON.stringify(cron)} in ${timeZone} is not due; the next tick is ${next}. Check that the job has the expression and the time zone of its crontab or CronJob, or trigger an extra run.`;
 }
 
 function tickOf(

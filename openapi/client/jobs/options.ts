@@ -4,7 +4,14 @@ import type { KeyholdErrorCode } from "../errors.ts";
 import type { Hold } from "../locks/hold.ts";
 
 /** The defaults that the SDK and the CLI share. */
-export const jobDefaults = { ttlMs: 15_000, graceMs: 5_000 } as const;
+export const jobDefaults = { ttlMs: 15_000, graceMs: 5_000, retryDelayMs: 10_000 } as const;
+
+/** The reason why no default exists, which the SDK and the CLI give with their own option names. */
+export const repeatChoice =
+  "a crash or a deploy can interrupt a run, and only you know whether repeating its work is safe";
+
+/** Marks a job that ends its own work after `graceMs`, so its lock stays held until it returns. */
+export const supervised = Symbol("supervised");
 
 /** What a job is told about its run. */
 export type JobContext = {
@@ -15,7 +22,7 @@ export type JobContext = {
   readonly tick: number;
   /** Whether `jobs.trigger` requested this run. The SDK always sets it. */
   readonly triggered?: boolean;
-  /** 1, or more if this tick was interrupted or retried. */
+  /** 1, or more if this tick has started before. */
   readonly attempt: number;
   /**
    * Asks the job to stop. The `code` of its reason is `lock_lost`, `job_timed_out`, or
@@ -31,8 +38,33 @@ export type JobContext = {
  */
 export type JobFunction<Value> = (hold: Hold, run: JobContext) => Value | Promise<Value>;
 
+/** When a tick starts again by itself. A job must state `rerun` or `retry`. */
+export type JobRepeats =
+  | {
+      /**
+       * With true, another replica repeats a run that was handed over, or whose runner died or lost
+       * the lock, for up to three attempts. The job must then be safe to repeat. With false, a tick
+       * starts once, and an interrupted run leaves the job `failing`.
+       */
+      readonly rerun: boolean;
+      readonly retry?: undefined;
+    }
+  | {
+      /**
+       * Repeat a run that failed, timed out or was interrupted, on any replica. The job must be safe
+       * to repeat. The start of the next tick ends the attempts of a scheduled one.
+       */
+      readonly retry: {
+        /** The most attempts, including the first, from 2 to 100. Handovers do not count. */
+        readonly attempts: number;
+        /** The delay before the second attempt. It doubles each time, up to a day. Default: 10,000. */
+        readonly delayMs?: number;
+      };
+      readonly rerun?: true;
+    };
+
 /** The options that `jobs.schedule` and `jobs.run` share. */
-export type JobOptions = {
+export type JobOptions = JobRepeats & {
   /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
   readonly timeZone?: string;
   /**
@@ -40,11 +72,6 @@ export type JobOptions = {
    * false, a tick starts within a minute or not at all. Default: true.
    */
   readonly catchUp?: boolean;
-  /**
-   * Run a tick again if it was handed over, or if its runner died or lost the lock. The job must
-   * then be safe to repeat. With false, a tick starts at most once. Default: true.
-   */
-  readonly rerun?: boolean;
   /** A run that takes longer is asked to stop, and is recorded as `timedOut`. Default: no limit. */
   readonly timeLimitMs?: number;
   /**
@@ -80,8 +107,8 @@ export type JobScheduleOptions<Value = unknown> = JobOptions & {
 export type JobRunOptions = JobOptions & {
   /**
    * The schedule on which the caller is started. The tick is its latest scheduled time, or the next
-   * one if that is less than a minute, and less than a quarter of the interval, away. A call that is
-   * far from its tick logs a warning.
+   * one if that is less than a minute, and less than a quarter of the interval, away. A call fails
+   * if it comes more than five minutes after a tick that is already done.
    */
   readonly cron?: string;
   /** Like `cron`, for periods of a fixed length that count from 1970 in UTC. */
@@ -131,8 +158,8 @@ export type JobOutcome<Value> =
 
 /**
  * Why a tick was not done. `code` is `job_failed`, `job_timed_out`, `job_interrupted`,
- * `job_cancelled`, `job_missed`, `job_blocked`, `job_unrecorded` or `tick_behind`, or else that of
- * a failed request, such as `permission_denied`.
+ * `job_cancelled`, `job_missed`, `job_blocked`, `job_unrecorded`, `tick_taken` or `tick_behind`, or
+ * else that of a failed request, such as `permission_denied`.
  */
 export type JobError = {
   readonly code: KeyholdErrorCode;
@@ -141,6 +168,8 @@ export type JobError = {
   readonly job: string;
   /** Undefined if no tick was due. */
   readonly tick: number | undefined;
+  /** Present if another attempt follows the run that has just ended here, after this delay. */
+  readonly retryInMs?: number;
   /** What the job threw here, the error that it returned, or the error of the request. */
   readonly cause?: unknown;
 };

@@ -17,6 +17,7 @@ type RunEnd = {
   readonly hold: HoldToken;
   /** Called if `flush` records the end, after `record` could not. */
   readonly onFlushed: () => void;
+  readonly onRecorded: (finished: wire.JobFinished) => void;
 };
 
 /** After these errors, the cluster will never accept the end of the run. */
@@ -67,7 +68,7 @@ export class RunRecorder {
 
   async #send(
     name: string,
-    { body, hold }: RunEnd,
+    { body, hold, onRecorded }: RunEnd,
     options: CallOptions,
   ): Promise<RequestError | undefined> {
     const transport = this.#transport;
@@ -83,6 +84,8 @@ export class RunRecorder {
       isCleanup: true,
       ...options,
     });
-    return finished.ok ? undefined : finished.error;
+    if (!finished.ok) return finished.error;
+    onRecorded(finished.value.data);
+    return undefined;
   }
 }

@@ -9,7 +9,7 @@ import { Operations } from "../base/operations.ts";
 import { linkedController, pause } from "../base/signals.ts";
 import { momentOf, testedSchedules } from "../environment.ts";
 import { logTextOf } from "./failure-text.ts";
-import { JobFollower, pollPauseMs } from "./follower.ts";
+import { JobFollower, pollPauseMs, skewPauseMs } from "./follower.ts";
 import type {
   JobError,
   JobFunction,
@@ -28,7 +28,7 @@ import {
   timetableOf,
 } from "./timetable.ts";
 
-/** How often an idle schedule checks for a retry request, if it gets no notices. */
+/** How often an idle schedule checks for a request, if it gets no notices. */
 const idlePauseMs = 10_000;
 /** How long a schedule that is stopping tries to record a run that ended in an outage. */
 const lastFlushMs = 2_000;
@@ -194,26 +194,17 @@ class Scheduler<Value> {
     if ((inherited === undefined && !(await this.#declare(record))) || halt.aborted)
       return "waiting";
     // A caller that may acquire the lock but not read it can still run the ticks.
-    const blind =
-      "cannot see interrupted runs or retry requests without permission to read its lock";
+    const blind = "cannot see its triggers, retries and reruns without permission to read its lock";
     this.#reportOnce(
       "read",
       found.ok ? undefined : runner.error("permission_denied", undefined, blind, found.error),
     );
 
-    // An unfinished tick goes first, because the cluster reruns only the newest one.
-    const unfinished = record && this.#unfinished(record);
     const running = record?.runs.find(({ outcome }) => outcome === "running");
     const due = inherited ?? this.#due();
-    // A trigger must not make a tick late that is already due.
-    const yields =
-      due !== undefined && record?.retry?.triggered && record.retry.tick === unfinished;
-    if (unfinished !== undefined && running === undefined && !yields) {
-      const tickOutcome = await this.#take(unfinished, record);
-      this.#reportOutcome(tickOutcome, unfinished, Number.POSITIVE_INFINITY);
-      if (tickOutcome.kind === "ran") return "progressed";
-      if (tickOutcome.kind === "blocked" || tickOutcome.kind === "unavailable") return "waiting";
-      if (halt.aborted) return "idle";
+    if (record !== undefined && running === undefined) {
+      const state = await this.#takeRequest(record);
+      if (state !== undefined) return state;
     }
     if (due === undefined) return running === undefined ? "idle" : "following";
 
@@ -228,7 +219,7 @@ class Scheduler<Value> {
         // cluster knows whether a run of `locks.once` is this tick under another number.
         const tickOutcome: TickOutcome<Value> =
           running !== undefined && running.tick < due && record?.legacyKey === null && !isSkipped
-            ? { kind: "blocked", error: runner.blocked(due, running) }
+            ? { kind: "blocked", run: running, error: runner.blocked(due, running) }
             : await this.#take(due, record, inherited === undefined ? undefined : this.#next);
         const waitedMs = this.#nowMs() - (inherited ?? this.#next);
         this.#reportOutcome(tickOutcome, due, waitedMs);
@@ -344,16 +335,26 @@ class Scheduler<Value> {
     return true;
   }
 
-  /** The tick that is triggered, or is to run again. Reports an interrupted one that is not. */
-  #unfinished(record: wire.Job): number | undefined {
-    if (record.paused !== undefined) return record.retry?.triggered ? record.retry.tick : undefined;
-    const { runner } = this.#given;
-    const run = record.runs.find(({ tick }) => tick === record.tick);
-    if (run?.outcome === "interrupted" && record.retry?.tick !== run.tick) {
-      if (runner.mayRerun(run, record)) return run.tick;
-      this.#reportOnce("interrupted", runner.failureOf(run), String(run.fence));
-    }
-    return record.retry?.tick;
+  /** Starts the first request that is due. Returns undefined if a tick may start instead. */
+  async #takeRequest(record: wire.Job): Promise<"progressed" | WaitState | undefined> {
+    const { runner, halt } = this.#given;
+    // Its own runner may have died, and cannot report it.
+    const [last] = record.runs;
+    if (last?.outcome === "interrupted" && !record.requests.some(({ tick }) => tick === last.tick))
+      this.#reportOnce("interrupted", runner.failureOf(last), String(last.fence));
+
+    const requests = runner.requestsIn(record);
+    for (const { waitMs } of requests) if (waitMs) this.#reviewAt(this.#nowMs() + waitMs);
+    const request = requests.find(({ waitMs }) => waitMs === 0);
+    if (request === undefined) return undefined;
+    const tickOutcome = await this.#take(request.tick, record);
+    // The run that another replica has just started, or that is stopping, is no error.
+    if (tickOutcome.kind !== "blocked" || tickOutcome.run === null)
+      this.#reportOutcome(tickOutcome, request.tick, Number.POSITIVE_INFINITY);
+    if (tickOutcome.kind === "ran") return "progressed";
+    if (tickOutcome.kind === "blocked" || tickOutcome.kind === "unavailable") return "waiting";
+    this.#reviewAt(this.#nowMs() + skewPauseMs);
+    return halt.aborted ? "idle" : undefined;
   }
 
   #reportOutcome(tickOutcome: TickOutcome<Value>, tick: number, waitedMs: number): void {
@@ -362,8 +363,8 @@ class Scheduler<Value> {
     if (tickOutcome.kind === "ran") {
       const { result, missed } = tickOutcome;
       this.#reported.delete("start");
-      if (options.rerun === false) this.#reported.set("interrupted", String(tickOutcome.fence));
-      if (missed !== undefined) this.#report(missed);
+      this.#reported.set("interrupted", String(tickOutcome.fence));
+      for (const error of missed) this.#report(error);
       if (!result.ok) this.#report(result.error);
       else this.#reportSuccess(result.value);
     } else if (tickOutcome.kind === "taken") {

@@ -2,7 +2,12 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Job } from "../../../openapi/client/index.ts";
 import { jobDefaults } from "../../../openapi/client/jobs/options.ts";
 import { tickText } from "../../base/tick-text.ts";
-import { describePause, outcomeText, runMs } from "../../isomorphic/doctor/jobs.ts";
+import {
+  describePause,
+  describeRequest,
+  outcomeText,
+  runMs,
+} from "../../isomorphic/doctor/jobs.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   type OnceFlags,
@@ -11,7 +16,7 @@ import {
   type ScheduleFlags,
 } from "../programs/scheduled.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
-import { duration, timeOption } from "../terminal/flag-values.ts";
+import { duration, integer, timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { type Block, paragraph } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
@@ -29,34 +34,36 @@ import {
 
 const cronHelp = "cron expression with five fields, or six with seconds first";
 
-const runNotes = `
+const repeatNotes = `
+State whether a tick may start again by itself, with --rerun, --no-rerun or --retry-attempts.`;
+
+const runNotes = `${repeatNotes}
 Start it on several hosts: one of them runs each tick. The program finds its tick in KEYHOLD_TICK, in Unix milliseconds.
 After SIGTERM, a run in progress has --drain to finish, and is then stopped and handed over. Ctrl-C hands it over at once.`;
 
-const onceNotes = `
+const onceNotes = `${repeatNotes}
 For crontab and Kubernetes CronJobs. Give --cron the schedule that starts this command, so that all hosts agree on the
 tick. It exits with 0 only if the program succeeded, here or on another host, if another host is running this tick,
-or if the job is paused. Otherwise: the program's exit code, 124 at the time limit, 75 if it was interrupted or
-cancelled, and 11 if it did not run. It warns if the job is paused, and if it is called far from any tick, as when
---time-zone is not that of the crontab.`;
+or if a pause skips a tick of --cron. Otherwise: the program's exit code, 124 at the time limit, 75 if it was interrupted
+or cancelled, and 11 if it did not run. That includes a call more than five minutes after a tick that is done, as when
+--time-zone is not that of the crontab. With --retry-attempts, it lasts until the last attempt has ended.`;
 
 const requestNotes = `
 The cluster runs no program itself. A running \`keyhold job run\` or \`jobs.schedule\` starts the run within ten seconds. If
 none does within --wait, this command exits with 11, and the request waits for a scheduler or the next \`keyhold job once\`.
-Exit code 0 means that the run has started, not that it has succeeded.`;
+Exit code 0 means that the run has started. With --until-done, it means that the tick has succeeded, and 1 that it has not.`;
 
 const triggerNotes = `
-Runs never overlap, so ticks wait for a triggered run. A \`keyhold job once\` whose --wait ends first misses its tick.
-If a triggered run is interrupted, as by a deploy, it starts again only if you retry it.`;
+Runs never overlap, so ticks wait for a triggered run. A \`keyhold job once\` whose --wait ends first misses its tick.`;
 
 const pauseNotes = `
 A run in progress continues; \`keyhold job cancel\` ends it. The ticks of a pause never run, do not count as missed, and
-fire no alert. A retry, and the rerun of an interrupted run, wait for \`keyhold job resume\`.`;
+fire no alert. Triggers, retries and reruns wait for \`keyhold job resume\`. Only a trigger during the pause starts.`;
 
 const cancelNotes = `
 The tick does not start again unless you retry it. Later ticks do start, so pause the job first to stop it altogether.
-The lock is freed at once, and the run's guarded writes fail. By its next renewal, \`keyhold job\` kills its program, and
-the SDK aborts the run's signal. JavaScript that ignores the signal keeps running.`;
+The run's guarded writes fail at once. By its next renewal, \`keyhold job\` sends its program SIGTERM, and the SDK aborts
+the run's signal. The next run waits until this one has stopped, or has used up its grace period.`;
 
 export function defineJob(command: Command): void {
   withRunnerFlags(
@@ -68,8 +75,8 @@ export function defineJob(command: Command): void {
     .addHelpText(
       "after",
       `${runNotes}\n${examples(
-        "keyhold job run reports/nightly --cron '0 3 * * *' --time-zone Europe/Berlin -- ./report.sh",
-        "keyhold job run cache/warm --cron '*/5 * * * *' --time-limit 4m --no-catch-up -- node warm.js",
+        "keyhold job run reports/nightly --cron '0 3 * * *' --time-zone Europe/Berlin --retry-attempts 5 -- ./report.sh",
+        "keyhold job run cache/warm --cron '*/5 * * * *' --time-limit 4m --no-catch-up --rerun -- node warm.js",
       )}`,
     )
     .action(onCluster<ScheduleFlags, [string, readonly string[]]>(runOnSchedule));
@@ -93,8 +100,8 @@ export function defineJob(command: Command): void {
     .addHelpText(
       "after",
       `${onceNotes}\n${examples(
-        "keyhold job once reports/hourly --cron '0 * * * *' --time-limit 50m -- ./report.sh",
-        "keyhold job once reports/hourly --tick 2027-01-04T03:00Z -- ./report.sh",
+        "keyhold job once reports/hourly --cron '0 * * * *' --time-limit 50m --rerun -- ./report.sh",
+        "keyhold job once reports/hourly --tick 2027-01-04T03:00Z --no-rerun -- ./report.sh",
       )}`,
     )
     .action(onCluster<OnceFlags, [string, readonly string[]]>(runOneTick));
@@ -133,6 +140,8 @@ function defineControls(command: Command): void {
       "how long to wait for the run to start; 0s only requests it",
       "15s",
     );
+  const untilDoneOption = () =>
+    new Option("--until-done", "after the start, wait for the outcome of the last attempt");
 
   control("pause", "skip a job's ticks until it is resumed")
     .addOption(reasonOption("show with the job and record in the audit log"))
@@ -146,7 +155,7 @@ function defineControls(command: Command): void {
     .addOption(reasonOption("record in the audit log"))
     .addHelpText("after", examples("keyhold job resume reports/nightly"))
     .action(onCluster<ReasonFlags, [string]>(resume));
-  control("cancel", "end the run in progress, and withdraw a trigger or a retry that waits")
+  control("cancel", "end the run in progress, and withdraw the runs that wait to start")
     .addOption(reasonOption("tell the runner and record in the audit log"))
     .addOption(byOption())
     .addOption(tickOption("cancel only this tick, as `job show` prints it"))
@@ -159,6 +168,7 @@ function defineControls(command: Command): void {
     .addOption(reasonOption("record in the audit log"))
     .addOption(byOption())
     .addOption(waitOption())
+    .addOption(untilDoneOption())
     .addHelpText(
       "after",
       `${requestNotes}\n${triggerNotes}\n${examples("keyhold job trigger reports/nightly")}`,
@@ -170,6 +180,7 @@ function defineControls(command: Command): void {
   )
     .addOption(tickOption("the tick to repeat, as `job show` prints it (default: the newest)"))
     .addOption(waitOption())
+    .addOption(untilDoneOption())
     .addHelpText("after", `${requestNotes}\n${examples("keyhold job retry reports/nightly")}`)
     .action(onCluster<TickFlags & WaitFlags, [string]>(retry));
 }
@@ -186,7 +197,18 @@ function withRunnerFlags(command: Command): Command {
         duration,
       )
       .option("--no-catch-up", "never start a tick more than a minute after its scheduled time")
-      .option("--no-rerun", "never start a tick again after its run was interrupted")
+      .option("--rerun", "start a tick again if a crash or a deploy has interrupted its run")
+      .option("--no-rerun", "never start a tick again by itself")
+      .option(
+        "--retry-attempts <count>",
+        "start a tick again if its run has failed, timed out or was interrupted, for this many attempts in all",
+        integer(2, 100),
+      )
+      .option(
+        "--retry-delay <time>",
+        `delay before the second attempt, which doubles for each later one (default: ${jobDefaults.retryDelayMs / 1_000}s)`,
+        duration,
+      )
       .addOption(timeOption("--drain <time>", "how long a run may continue after SIGTERM", "20s"))
       .addOption(
         timeOption(
@@ -276,7 +298,7 @@ async function show({ client, print }: Session<object>, name: string): Promise<E
 }
 
 function linesOf(job: Job): readonly Block[] {
-  const { name, health, healthDetail, schedule, missed, paused, retry, legacyKey, runs } = job;
+  const { name, health, healthDetail, schedule, missed, paused, requests, legacyKey, runs } = job;
   const facts = {
     Job: name,
     Paused: paused ? describePause(paused) : null,
@@ -284,7 +306,7 @@ function linesOf(job: Job): readonly Block[] {
     Schedule: schedule && `${schedule.cron} (${schedule.timeZone})`,
     "Next tick": schedule && !paused ? tickText(schedule.nextTick) : null,
     "Missed ticks": missed === 0 ? null : String(missed),
-    [retry?.triggered ? "Trigger" : "Retry"]: retry && requestText(retry, job),
+    "Last success": job.succeededAt?.replace(/\.\d+Z$/, "Z") ?? null,
     "Old record":
       legacyKey && `${legacyKey}; delete this key when nothing uses lock run or locks.once for it`,
   };
@@ -316,18 +338,10 @@ function linesOf(job: Job): readonly Block[] {
     ...Object.entries(facts).flatMap(([label, text]) =>
       text === null ? [] : paragraph(text, `${label}:`.padEnd(14)),
     ),
+    ...requests.flatMap((request) => paragraph(describeRequest(request), "Waiting:".padEnd(14))),
     "",
     runs.length === 0 ? "It has not run yet." : table,
   ];
-}
-
-function requestText(
-  { tick, requestedAt, by, reason, triggered }: NonNullable<Job["retry"]>,
-  { paused }: Job,
-): string {
-  const awaited = paused && !triggered ? "the end of the pause" : "a scheduler";
-  const request = `requested at ${requestedAt}${by === null ? "" : ` by ${by}`}`;
-  return `tick ${tickText(tick)} waits for ${awaited}, ${request}${reason ? `: ${reason}` : ""}`;
 }
 
 async function remove({ client, print }: Session<object>, name: string): Promise<Exit> {

@@ -6,8 +6,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { lastErrorIn, withCause } from "../../../openapi/client/errors.ts";
 import type { Hold, JobContext, JobError, KeyholdClient } from "../../../openapi/client/index.ts";
+import { repeatChoice, supervised } from "../../../openapi/client/jobs/options.ts";
 import { blockingAdvice } from "../../../openapi/client/jobs/runner.ts";
-import { defined, timeMsMax } from "../../../openapi/client/options.ts";
+import { defined } from "../../../openapi/client/options.ts";
 import { tickText } from "../../base/tick-text.ts";
 import { describeRun } from "../../isomorphic/doctor/jobs.ts";
 import type { Connection } from "../cluster/connection.ts";
@@ -23,7 +24,9 @@ import { findProgram, type SupervisedProgram } from "./supervisor.ts";
 type RunnerFlags = {
   readonly timeZone?: string;
   readonly timeLimit?: number;
-  readonly rerun: boolean;
+  readonly rerun?: boolean;
+  readonly retryAttempts?: number;
+  readonly retryDelay?: number;
   readonly catchUp: boolean;
   readonly drain: number;
   readonly grace: number;
@@ -141,6 +144,19 @@ async function withRunner(
 ): Promise<Exit | number> {
   if (flags.timeLimit === 0) return fail("usage", "--time-limit must be longer than 0s");
   if (flags.ttl < ttlMsMin) return fail("usage", `--ttl must be at least ${ttlMsMin}ms`);
+  if (flags.retryAttempts === undefined) {
+    if (flags.retryDelay !== undefined)
+      return fail("usage", "--retry-delay needs --retry-attempts");
+    if (flags.rerun === undefined)
+      return fail(
+        "usage",
+        `add --rerun, --no-rerun or --retry-attempts N, because ${repeatChoice}`,
+      );
+  } else if (flags.rerun === false)
+    return fail(
+      "usage",
+      "--retry-attempts also repeats an interrupted run, so it excludes --no-rerun",
+    );
   // A host that lacks the program must not take a tick from those that have it.
   const program = findProgram(command[0] ?? "", process.env);
   if (!program.ok) return fail(program.error.exit, program.error.message);
@@ -202,15 +218,16 @@ class Runner {
 
   /** The SDK's options for both forms. */
   get options() {
-    const { timeZone, timeLimit, rerun, catchUp, ttl, owner } = this.#flags;
+    const { timeZone, timeLimit, catchUp, ttl, grace, owner } = this.#flags;
+    const { rerun = false, retryAttempts: attempts, retryDelay: delayMs } = this.#flags;
     return {
       ...defined({ timeZone, timeLimitMs: timeLimit, owner }),
       ttlMs: ttl,
-      rerun,
+      ...(attempts === undefined ? { rerun } : { retry: { attempts, ...defined({ delayMs }) } }),
       catchUp,
       signal: this.#handOver.signal,
-      // `run` enforces --grace itself, and the lock must stay held until the last process is gone.
-      graceMs: timeMsMax,
+      graceMs: grace,
+      [supervised]: true,
     };
   }
 
@@ -232,6 +249,7 @@ class Runner {
         ...(triggered && { KEYHOLD_TRIGGERED: "1" }),
       },
       graceMs: Math.min(grace, ttl / 5),
+      cancelGraceMs: grace,
       onStart: (program) => {
         this.#program = program;
       },
@@ -259,7 +277,7 @@ class Runner {
       return fail("lockLost", error.detail.replace(blockingAdvice, ""));
     if (error.code === "job_cancelled" && isOwnRun) return fail("lockLost", error.detail);
     if (error.code === "job_unrecorded") return fail("unknown", error.detail);
-    const isSkipped = error.code.startsWith("job_") || error.code === "tick_behind";
+    const isSkipped = error.code.startsWith("job_") || error.code.startsWith("tick_");
     return fail(isSkipped ? "notRun" : exitOf(error.code), error.detail);
   }
 

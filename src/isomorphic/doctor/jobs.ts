@@ -1,5 +1,11 @@
 /** Describes scheduled jobs to people. The nodes decide a job's health. */
-import type { Job, JobPause, JobRunRecord, KeyholdClient } from "../../../openapi/client/index.ts";
+import type {
+  Job,
+  JobPause,
+  JobRequest,
+  JobRunRecord,
+  KeyholdClient,
+} from "../../../openapi/client/index.ts";
 import { tickText } from "../../base/tick-text.ts";
 import { jobsMax } from "../../machine/limits.ts";
 import type { Finding } from "./finding.ts";
@@ -33,6 +39,17 @@ export function describeRun({ tick, outcome, owner, error }: JobRunRecord): stri
   const verb = { running: "is ", interrupted: "was " }[outcome as string] ?? "";
   const where = owner === null ? "" : ` on ${owner}`;
   return `tick ${tickText(tick)} ${verb}${outcomes[outcome]}${where}${error === null ? "" : ` (${error})`}`;
+}
+
+/** Such as `attempt 2 of tick 7 is due at 2027-01-04T09:30:00Z`. */
+export function describeRequest(request: JobRequest): string {
+  const { kind, tick, attempt, by, reason, requestedAt, dueAt, waitMs } = request;
+  const [requested, due] = [requestedAt, dueAt].map((time) => time.replace(/\.\d+Z$/, "Z"));
+  const subject = `${kind === "trigger" ? "the triggered" : `attempt ${attempt} of`} tick ${tickText(tick)}`;
+  const awaited = waitMs === null ? "the end of the pause" : "a scheduler";
+  const state = waitMs ? `is due at ${due}` : `waits for ${awaited}`;
+  if (kind === "automatic") return `${subject} ${state}`;
+  return `${subject} ${state}, requested at ${requested}${by === null ? "" : ` by ${by}`}${reason ? `: ${reason}` : ""}`;
 }
 
 type CommandFor = (subcommand: "show" | "resume", name: string) => string;
