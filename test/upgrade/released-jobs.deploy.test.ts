@@ -140,7 +140,7 @@ async function callsOnce({ connect, control, job, cli }) {
 async function sharesTicksWithLocksOnce({ connect, operator }) {
   const { locks } = connect();
   const old = (tick) => unwrap(locks.once("mixed", { tick, ttlMs: 60_000 }, () => {}));
-  const next = (tick) => unwrap(operator.jobs.run("mixed", { tick }, () => {}));
+  const next = (tick) => unwrap(operator.jobs.run("mixed", { tick, rerun: false }, () => {}));
   const results = [await old(1), await next(1), await next(2), await old(2), await old(3)];
   expect(results.map(({ ran }) => ran)).toEqual([true, false, true, false, true]);
 }

@@ -229,7 +229,7 @@ describe("a single call", { timeout: 60_000 }, () => {
   test("logs the reason of a pause or a cancellation as one line", async () => {
     const { client, name, control, run, warnings } = await setUpCalls();
     const [reason, escaped] = ["a\n\x1b[0m", "a\\u000a\\u001b[0m"];
-    await client.jobs.run(name, { tick: 2, ttlMs: 60_000 }, () => control("cancel", { reason }));
+    await client.jobs.run(name, { rerun: true, tick: 2, ttlMs: 60_000 }, () => control("cancel", { reason }));
     expect((await run({ tick: 2 })).error.detail).toContain(escaped);
     await control("pause", { reason });
     await run({ tick: 3 });

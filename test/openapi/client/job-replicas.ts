@@ -73,7 +73,8 @@ export class Replicas {
     const { url: _, name, ...shared } = this.#given;
     const replica = this.connect({ skewMs, ...(token === undefined ? {} : { token }) });
     const onError = (error: JobError) => this.errors.push({ ...error, owner });
-    const options = { cron: "0 * * * *", ttlMs: 600_000, owner, onError, ...shared, ...own };
+    const terms = { cron: "0 * * * *", ttlMs: 600_000, rerun: true };
+    const options = { ...terms, owner, onError, ...shared, ...own };
     const schedule = replica.client.jobs.schedule(name, options, (hold, run) => {
       const time = new Date(run.tick).toISOString().slice(8, 16);
       this.starts.push(`${owner} ${time}${run.attempt > 1 ? ` #${run.attempt}` : ""}`);

@@ -170,7 +170,7 @@ describe("a schedule", { timeout: 60_000 }, () => {
   test("warns about an error if it has no handler", async () => {
     const { replicas, goTo, name } = setUp("11:59");
     const { client } = replicas.connect();
-    client.jobs.schedule(name, { cron: "@hourly" }, () => Promise.reject(new Error("no disk")));
+    client.jobs.schedule(name, { rerun: true, cron: "@hourly" }, () => Promise.reject(new Error("no disk")));
     await goTo("12:00:01");
     expect(replicas.warnings.map((warning) => warning.split("\n").slice(0, 3))).toEqual([
       [
@@ -384,7 +384,7 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
       const { fence } = await post("start", { tick: 1, ttlMs: 600_000, attemptsMax: 3 });
       await post("finish", { fence, outcome: "interrupted", error: "deploying" });
     }
-    expect(await admin.jobs.run(name, { tick: 1 }, () => {})).toMatchObject({
+    expect(await admin.jobs.run(name, { rerun: true, tick: 1 }, () => {})).toMatchObject({
       value: { attempt: 4 },
     });
   });
@@ -392,7 +392,7 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
   test("is no handover if its runner gave the lock up for lost before the cluster did", async () => {
     const { replicas, admin, name } = setUp("12:00");
     const { client, clock } = replicas.connect();
-    await client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, () => clock.advance(600_000));
+    await client.jobs.run(name, { rerun: true, tick: 1, ttlMs: 600_000 }, () => clock.advance(600_000));
     expect((await must(admin.jobs.get(name))).runs).toMatchObject([{ handedOver: false }]);
   });
 
@@ -424,7 +424,7 @@ describe("a deploy that changes the expression", { timeout: 60_000 }, () => {
     const { replicas, starts, goTo, admin, name } = setUp("02:59");
     await (await replicas.start("old", { cron: "0 3 * * *" })).stop();
     await goTo("03:01");
-    await must(admin.jobs.run(name, { tick: new Date(at("03:00:30")) }, () => {}));
+    await must(admin.jobs.run(name, { rerun: true, tick: new Date(at("03:00:30")) }, () => {}));
     await replicas.start("new", { cron: "0 2 * * *" });
     expect([starts, replicas.reported()]).toEqual([[], []]);
   });
@@ -514,7 +514,7 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
     replicas.intercept = ({ url }) => {
       if (path.test(url)) throw new Error("connection reset");
     };
-    const result = replicas.connect().client.jobs.run(name, { tick: 1 }, () => 1);
+    const result = replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => 1);
     await replicas.pass(26_000);
     expect(await result).toMatchObject({ error });
   });
@@ -524,11 +524,11 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
     replicas.intercept = ({ url }) =>
       url.endsWith("/finish") ? problem(503, "no_leader") : undefined;
     const { jobs } = replicas.connect().client;
-    const result = jobs.run(name, { tick: 1 }, () => 1);
+    const result = jobs.run(name, { rerun: true, tick: 1 }, () => 1);
     await replicas.pass(26_000);
     expect(await result).toMatchObject({ error: { code: "job_unrecorded" } });
     replicas.intercept = () => undefined;
-    expect(await jobs.run(name, { tick: 1, waitMs: 0 }, () => 2)).toMatchObject({
+    expect(await jobs.run(name, { rerun: true, tick: 1, waitMs: 0 }, () => 2)).toMatchObject({
       value: { ran: false, run: { outcome: "succeeded" } },
     });
   });
@@ -578,7 +578,7 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
         ["ada permission_denied", "bob permission_denied"],
       ]);
       const { jobs } = replicas.connect({ token }).client;
-      expect(await must(jobs.run("blind2", { tick: new Date(5) }, () => {}))).toMatchObject({
+      expect(await must(jobs.run("blind2", { rerun: true, tick: new Date(5) }, () => {}))).toMatchObject({
         ran: true,
         tick: 5,
       });
@@ -618,12 +618,12 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   test("succeeds only while another host has its tick", async () => {
     const { admin, name } = setUp("12:00");
     const call = async (tick: number, options = {}) => {
-      const result = await admin.jobs.run(name, { tick, ...options }, () => {});
+      const result = await admin.jobs.run(name, { rerun: true, tick, ...options }, () => {});
       return result.ok ? result.value.ran : result.error.code;
     };
     const [started, { open, opened }] = [gate(), gate()];
     const cause = new Error("no database");
-    const first = connect().jobs.run(name, { tick: 5 }, async () => {
+    const first = connect().jobs.run(name, { rerun: true, tick: 5 }, async () => {
       started.open();
       await opened;
       throw cause;
@@ -636,7 +636,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     ]);
     open();
     expect(await first).toMatchObject({ error: { code: "job_failed", cause, tick: 5 } });
-    expect(await admin.jobs.run(name, { tick: 5 }, () => {})).toMatchObject({
+    expect(await admin.jobs.run(name, { rerun: true, tick: 5 }, () => {})).toMatchObject({
       error: { code: "job_failed", detail: expect.stringContaining('"no database"') },
     });
   });
@@ -644,14 +644,14 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   test("waits for a runner that has crashed, even beyond its own TTL, and takes over", async () => {
     const { replicas, admin, name } = setUp("12:00");
     const dead = replicas.connect();
-    void dead.client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
+    void dead.client.jobs.run(name, { rerun: true, tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     dead.crash();
     let startCalls = 0;
     replicas.intercept = ({ url }) => {
       if (url.endsWith("/start")) startCalls++;
     };
-    const restarted = replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
+    const restarted = replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => {});
     await replicas.pass(40_000);
     await must(admin.locks.break(name));
     await replicas.pass(5_000);
@@ -665,7 +665,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     await must(admin.locks.break(name));
     await post("start", start);
     const { jobs } = replicas.connect().client;
-    const calls = [1, 2].map((tick) => jobs.run(name, { tick, waitMs: 500 }, () => {}));
+    const calls = [1, 2].map((tick) => jobs.run(name, { rerun: true, tick, waitMs: 500 }, () => {}));
     await replicas.pass(200);
     await post("finish", { fence, outcome: "succeeded" });
     await replicas.pass(400);
@@ -682,7 +682,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   ])("that sees a rise of %i ms and the versions %j takes over: %s", async (riseMs, seen, ran) => {
     const { replicas, admin, name } = setUp("12:00");
     const { client } = replicas.connect();
-    void replicas.connect().client.jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
+    void replicas.connect().client.jobs.run(name, { rerun: true, tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     let checks = 0;
     replicas.intercept = ({ url }) => {
@@ -690,7 +690,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
       const step = Math.min(checks++, 1);
       return Response.json({ remainingMs: 590_000 + step * riseMs, leaseVersion: seen[step] });
     };
-    const second = client.jobs.run(name, { tick: 1 }, () => {});
+    const second = client.jobs.run(name, { rerun: true, tick: 1 }, () => {});
     await replicas.pass(18_000);
     await must(admin.locks.break(name));
     await replicas.pass(5_000);
@@ -706,7 +706,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     async (waitMs, heldMs, expected) => {
       const { replicas, admin, name } = setUp("12:00");
       const hold = await must(admin.locks.acquire(name, { ttlMs: 600_000 }));
-      const result = replicas.connect().client.jobs.run(name, { tick: 1, waitMs }, () => {});
+      const result = replicas.connect().client.jobs.run(name, { rerun: true, tick: 1, waitMs }, () => {});
       await replicas.pass(heldMs);
       await hold.release();
       await replicas.pass(1_000);
@@ -731,7 +731,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const call = () =>
       replicas
         .connect()
-        .client.jobs.run(name, { cron: "@hourly" }, () => Promise.reject(new Error("down")));
+        .client.jobs.run(name, { rerun: true, cron: "@hourly" }, () => Promise.reject(new Error("down")));
     await call();
     await must(admin.jobs.retry(name));
     await goTo("15:00");
@@ -745,7 +745,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   test("leaves its tick to a runner that renews its lock", async () => {
     const { replicas, name } = setUp("12:00");
     const { jobs } = replicas.connect().client;
-    void jobs.run(name, { tick: 1, ttlMs: 600_000 }, hang);
+    void jobs.run(name, { rerun: true, tick: 1, ttlMs: 600_000 }, hang);
     await replicas.settle();
     const remainingMs = [590_000, 580_000, 599_000];
     let startCalls = 0;
@@ -755,7 +755,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
       const left = remainingMs.shift();
       return Response.json({ remainingMs: left, leaseVersion: left === 599_000 ? "b" : "a" });
     };
-    const second = jobs.run(name, { tick: 1 }, () => {});
+    const second = jobs.run(name, { rerun: true, tick: 1 }, () => {});
     await replicas.pass(17_001);
     expect(await second).toMatchObject({ value: { ran: false, run: { outcome: "running" } } });
     expect([remainingMs, startCalls]).toEqual([[], 1]);
@@ -779,7 +779,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     ];
     const ends: string[] = [];
     for (const [tick, job] of jobs.entries()) {
-      const result = await admin.jobs.run(name, { tick }, job);
+      const result = await admin.jobs.run(name, { rerun: true, tick }, job);
       ends.push(result.ok ? "ok" : result.error.code);
     }
     expect(ends).toEqual([...Array(4).fill("job_failed"), "ok", "ok", "ok"]);
@@ -794,7 +794,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   ])("for %s at %s warns %j times when it runs and when it skips", async (cron, time, counts) => {
     const { replicas, name } = setUp(time);
     const call = async () => {
-      await must(replicas.connect().client.jobs.run(name, { cron }, () => {}));
+      await must(replicas.connect().client.jobs.run(name, { rerun: true, cron }, () => {}));
       return replicas.warnings.splice(0).filter((text) => text.includes(cron)).length;
     };
     expect([await call(), await call()]).toEqual(counts);
@@ -810,23 +810,23 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     };
     const { jobs } = connect({ hooks: traced({ startSpan: () => span } as never) });
     for (const ran of [true, false])
-      expect(await must(jobs.run(name, { tick: 1 }, () => {}))).toMatchObject({ ran });
+      expect(await must(jobs.run(name, { rerun: true, tick: 1 }, () => {}))).toMatchObject({ ran });
     expect(statuses).toEqual([]);
   });
 
   test("warns when it passes over an interrupted tick", async () => {
     const { replicas, admin, name } = setUp("12:00");
     const { jobs } = replicas.connect().client;
-    const broken = await jobs.run(name, { tick: 5 }, () => admin.locks.break(name));
+    const broken = await jobs.run(name, { rerun: true, tick: 5 }, () => admin.locks.break(name));
     expect(broken).toMatchObject({ error: { code: "job_interrupted" } });
-    expect(await must(jobs.run(name, { tick: 6 }, () => {}))).toMatchObject({ ran: true });
+    expect(await must(jobs.run(name, { rerun: true, tick: 6 }, () => {}))).toMatchObject({ ran: true });
     expect(replicas.warnings).toEqual([expect.stringMatching(/^tick 5 .* was interrupted/)]);
   });
 
   test("without catchUp fails if it is late for a tick that no host ran", async () => {
     const { replicas, name } = setUp("12:02");
     const { jobs } = replicas.connect().client;
-    const call = (catchUp: boolean) => jobs.run(name, { cron: "@hourly", catchUp }, () => {});
+    const call = (catchUp: boolean) => jobs.run(name, { rerun: true, cron: "@hourly", catchUp }, () => {});
     expect([await call(false), await call(true), await call(false)]).toMatchObject([
       { error: { code: "job_missed" } },
       { value: { ran: true } },
@@ -841,7 +841,7 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const { replicas, name } = setUp("12:00");
     const stop = new AbortController();
     const { jobs } = replicas.connect().client;
-    const first = jobs.run(name, { tick: 1, signal: stop.signal }, untilAborted);
+    const first = jobs.run(name, { rerun: true, tick: 1, signal: stop.signal }, untilAborted);
     await replicas.pass(100);
     const second = jobs.run(name, { tick: 1, waitMs: 60_000, rerun }, () => {});
     await replicas.pass(1_000);
@@ -855,10 +855,10 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
 
   test("runs an earlier tick first if its retry was requested", async () => {
     const { admin, name, outcomes } = setUp("12:00");
-    await admin.jobs.run(name, { tick: 1 }, () => Promise.reject(new Error("no database")));
+    await admin.jobs.run(name, { rerun: true, tick: 1 }, () => Promise.reject(new Error("no database")));
     await must(admin.jobs.retry(name, { tick: 1 }));
     const ticks: number[] = [];
-    await must(admin.jobs.run(name, { tick: 2 }, (_, { tick }) => ticks.push(tick)));
+    await must(admin.jobs.run(name, { rerun: true, tick: 2 }, (_, { tick }) => ticks.push(tick)));
     expect(ticks).toEqual([1, 2]);
     expect(await outcomes()).toEqual(["failed", "succeeded", "succeeded"]);
   });
@@ -919,13 +919,13 @@ test("a run that fails between a caller's read and its start is reported as fail
   const { replicas, name } = setUp("12:00");
   await connect({ environment: { owner: () => undefined } }).jobs.run(
     name,
-    { tick: 1 },
+    { rerun: true, tick: 1 },
     async () => {
       await freezeRecord({ replicas, name });
       throw new Error("no database");
     },
   );
-  const { error } = await replicas.connect().client.jobs.run(name, { tick: 1 }, () => {});
+  const { error } = await replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => {});
   expect(error?.code).toBe("job_failed");
   expect(error.detail).toContain("failed, and runs again");
 });
@@ -933,7 +933,7 @@ test("a run that fails between a caller's read and its start is reported as fail
 test("a job does not start after a failed read of its record", async () => {
   const { replicas, name } = setUp("12:00");
   replicas.intercept = ({ method }) => (method === "GET" ? notFound() : undefined);
-  expect(await replicas.connect().client.jobs.run(name, { tick: 1 }, () => {})).toMatchObject({
+  expect(await replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => {})).toMatchObject({
     error: { code: "not_found" },
   });
 });

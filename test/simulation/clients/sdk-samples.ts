@@ -168,7 +168,7 @@ async function waiter(stage: Stage): Promise<number> {
 }
 
 const failedRun = ({ jobs, name }: Stage) =>
-  jobs.run(name, { tick: 1, ttlMs }, () => Promise.reject(new Error("the job failed")));
+  jobs.run(name, { rerun: true, tick: 1, ttlMs }, () => Promise.reject(new Error("the job failed")));
 
 /** Works under the hold that `acquire` returns, and releases it. */
 const holding = (acquire) => async (stage: Stage, prepared) => {
@@ -203,13 +203,13 @@ export const holdSamples: Record<string, Sample> = {
   "groups.join": only(({ groups, name, work, sleep }) =>
     groups.join(name, { member: "m", ...candidacy(sleep) }, work),
   ),
-  "jobs.run": only(({ jobs, name, work }) => jobs.run(name, { tick: 1, ttlMs }, work)),
+  "jobs.run": only(({ jobs, name, work }) => jobs.run(name, { rerun: true, tick: 1, ttlMs }, work)),
   "jobs.schedule": only(async ({ jobs, name, work, sleep }) => {
     let schedule: ReturnType<KeyholdClient["jobs"]["schedule"]>;
     const result = await new Promise((resolve) => {
       const onRun = (value) => resolve({ ok: true, value });
       const onError = (error) => resolve({ ok: false, error });
-      schedule = jobs.schedule(name, { cron: "*/2 * * * * *", ttlMs, onRun, onError }, work);
+      schedule = jobs.schedule(name, { rerun: true, cron: "*/2 * * * * *", ttlMs, onRun, onError }, work);
       // A schedule whose client is closed reports neither.
       void sleep(5_000).then(() => onError({ code: "outcome_unknown", detail: "no run" }));
     });

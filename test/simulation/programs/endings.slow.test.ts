@@ -9,9 +9,9 @@ const terms = { ttlMs: 15_000 };
 const ways: Record<string, (client: KeyholdClient, work: (hold: Hold) => void) => unknown> = {
   "locks.using": ({ locks }, work) => locks.using("a", terms, work),
   "locks.using of a set": ({ locks }, work) => locks.using(["a", "b"], terms, work),
-  "jobs.run": ({ jobs }, work) => jobs.run("a", { ...terms, tick: 1 }, work),
+  "jobs.run": ({ jobs }, work) => jobs.run("a", { rerun: true, ...terms, tick: 1 }, work),
   "jobs.run of a job that fails": ({ jobs }, work) =>
-    jobs.run("a", { ...terms, tick: 1 }, (hold) => {
+    jobs.run("a", { rerun: true, ...terms, tick: 1 }, (hold) => {
       work(hold);
       throw new Error("the job failed");
     }),

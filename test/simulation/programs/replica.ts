@@ -150,7 +150,7 @@ export class Replica {
       case "lead":
         return elections.lead(names[0], { ttlMs, signal }, work);
       case "job":
-        return jobs.run(names[0], { tick: 1, ttlMs, signal }, (hold, run) =>
+        return jobs.run(names[0], { rerun: true, tick: 1, ttlMs, signal }, (hold, run) =>
           body(hold, () => run.signal),
         );
       case "acquireAll": {

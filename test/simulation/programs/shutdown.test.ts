@@ -5,7 +5,7 @@ test("a job is no success if a shutdown ends a watch that was opened for it", as
   const { startProgram, resultOf, pass } = await scriptedWithSdk(1);
   const { client } = startProgram();
   const watch = client.watch({ prefix: "orders/" });
-  const ran = client.jobs.run("job", { tick: 1 }, async () => {
+  const ran = client.jobs.run("job", { rerun: true, tick: 1 }, async () => {
     for await (const item of watch) if (item.kind === "events") return;
   });
   await pass(500);

@@ -84,7 +84,7 @@ test("ls, show and doctor say who paused a job, when and why, until it is resume
 test("in a pause, job once runs nothing, says why, and exits with 0", async () => {
   await complete("quiet", "succeeded");
   await keyhold("job pause quiet -r a-move");
-  expect(await keyhold("job once quiet --tick 2026-01-06 -- false")).toMatchObject({
+  expect(await keyhold("job once quiet --rerun --tick 2026-01-06 -- false")).toMatchObject({
     status: 0,
     stderr: expect.stringMatching(/paused.*a-move/),
   });
@@ -126,7 +126,7 @@ test("a trigger that no scheduler takes exits with 11, and its two suggestions w
   expect((await keyhold("job trigger idle --wait 0s")).stderr).toContain("no second run");
   expect((await keyhold(`${once} -- sh -c`, 'test "$KEYHOLD_TRIGGERED" = 1')).status).toBe(0);
   expect((await keyhold("job show idle")).stdout).toContain("succeeded (triggered)");
-  const scheduled = "job once idle --tick 2026-01-06 -- sh -c";
+  const scheduled = "job once idle --rerun --tick 2026-01-06 -- sh -c";
   expect((await keyhold(scheduled, 'test -z "$KEYHOLD_TRIGGERED"')).status).toBe(0);
 });
 
@@ -179,7 +179,7 @@ test("lock break says that a job's tick starts again, which cancel then prevents
   expect(stdout).toMatch(/^force-released broken \(fence \d+\)\n$/);
   expect(stderr).toMatch(new RegExp(`Tick ${day} will start again.*: keyhold job cancel broken$`));
   expect((await keyhold("job cancel broken")).status).toBe(0);
-  expect((await keyhold(`job once broken --tick ${day} -- true`)).status).toBe(11);
+  expect((await keyhold(`job once broken --rerun --tick ${day} -- true`)).status).toBe(11);
 });
 
 test("lock break promises no rerun of a triggered run, or of a hold that is no run", async () => {

@@ -65,7 +65,7 @@ describe("job run", { timeout: 90_000 }, () => {
   test("gives each tick to one of two hosts, and continues after a failure and a kill", async () => {
     const program = "echo $KEYHOLD_TICK.$KEYHOLD_ATTEMPT >>events; [ $(wc -l <events) != 1 ]";
     const hosts = [1, 2].map(() =>
-      start(`job run shared ${everySecond} --time-zone Asia/Tokyo --ttl 3s -- sh -c`, program),
+      start(`job run shared --rerun ${everySecond} --time-zone Asia/Tokyo --ttl 3s -- sh -c`, program),
     );
     for (const host of hosts) await says(host, "waiting for");
     await until("three runs", 30_000, () => lines().length >= 3);
@@ -82,7 +82,7 @@ describe("job run", { timeout: 90_000 }, () => {
   });
 
   test("lets its run finish after SIGTERM, and starts no other", async () => {
-    const host = start(`job run draining ${everySecond} --drain 5m -- ./worker`);
+    const host = start(`job run draining --rerun ${everySecond} --drain 5m -- ./worker`);
     await logged("start1");
     host.child.kill("SIGTERM");
     await says(host, "to finish");
@@ -92,15 +92,15 @@ describe("job run", { timeout: 90_000 }, () => {
   });
 
   test("starts a requested retry, and hands it over to another host after --drain", async () => {
-    await start(`job once handed ${yearly} -- false`).ended();
-    const first = start(`job run handed ${yearly} --drain 100ms --grace 200ms -- ./wrapper`);
+    await start(`job once handed --rerun ${yearly} -- false`).ended();
+    const first = start(`job run handed --rerun ${yearly} --drain 100ms --grace 200ms -- ./wrapper`);
     await says(first, "waiting for");
     expect(await start("job retry handed --wait 1m").ended()).toMatchObject({
       status: 0,
       stdout: expect.stringMatching(/started attempt 2 .* still running.* job show handed/),
     });
     await logged("start2");
-    const second = start(`job run handed ${yearly} -- true`);
+    const second = start(`job run handed --rerun ${yearly} -- true`);
     await says(second, "waiting for");
 
     first.child.kill("SIGTERM");
@@ -116,7 +116,7 @@ describe("job run", { timeout: 90_000 }, () => {
 describe("an operator", { timeout: 90_000 }, () => {
   test("triggers a paused job, and cancels the run, whose program is killed", async () => {
     const program = "echo triggered=$KEYHOLD_TRIGGERED >>events; ./worker";
-    const host = start(`job run steered ${yearly} --ttl 3s -- sh -c`, program);
+    const host = start(`job run steered --rerun ${yearly} --ttl 3s -- sh -c`, program);
     await until("the job exists", 30_000, async () => (await client.jobs.get("steered")).ok);
     await start("job pause steered").ended();
     expect(await start("job trigger steered --wait 1m").ended()).toMatchObject({
@@ -136,7 +136,7 @@ describe("an operator", { timeout: 90_000 }, () => {
   });
 
   test("cancels a run of job once, which fails, and a restarted pod does not repeat it", async () => {
-    const line = "job once ended --tick 1 --ttl 3s -- ./worker";
+    const line = "job once ended --rerun --tick 1 --ttl 3s -- ./worker";
     const host = start(line);
     await logged("start1");
     await start("job cancel ended -r wrong_rows").ended();
@@ -152,14 +152,14 @@ describe("job once", { timeout: 90_000 }, () => {
     // A call is on time within a minute either side of its tick.
     const due = new Date(Date.now() + 45_000);
     const daily = `--cron ${due.getUTCSeconds()}_${due.getUTCMinutes()}_${due.getUTCHours()}_*_*_*`;
-    const call = () => start(`job once crontab ${daily} -- sh -c`, "echo run >>events").ended();
+    const call = () => start(`job once crontab --rerun ${daily} -- sh -c`, "echo run >>events").ended();
     const ends = await Promise.all([call(), call(), call()]);
     expect(ends).toEqual(Array(3).fill({ status: 0, stdout: "", stderr: "" }));
     expect(lines()).toEqual(["run"]);
   });
 
   test("keeps the lock past its time limit until the program's last process is gone", async () => {
-    const host = start("job once slow --tick 1 --time-limit 2s --grace 5m -- ./wrapper");
+    const host = start("job once slow --rerun --tick 1 --time-limit 2s --grace 5m -- ./wrapper");
     await says(host, "Waiting for the processes that it started");
     expect(unwrap(await client.locks.inspect("slow")).holders).toHaveLength(1);
     finish();
@@ -168,16 +168,16 @@ describe("job once", { timeout: 90_000 }, () => {
   });
 
   test("kills a process that survives SIGTERM at the time limit", async () => {
-    const line = "job once stubborn --tick 1 --time-limit 2s --grace 500ms -- ./wrapper";
+    const line = "job once stubborn --rerun --tick 1 --time-limit 2s --grace 500ms -- ./wrapper";
     expect((await start(line).ended()).status).toBe(124);
     expect([lines()[0], isAlive(Number(lines("pid")))]).toEqual(["start1", false]);
   });
 
   test("takes over from a host that was killed, instead of reporting its success", async () => {
-    const first = start("job once pod --tick 1 --ttl 4s -- ./worker");
+    const first = start("job once pod --rerun --tick 1 --ttl 4s -- ./worker");
     await logged("start1");
     first.child.kill("SIGKILL");
-    const second = start("job once pod --tick 1 --ttl 4s -- sh -c", "echo again >>events");
+    const second = start("job once pod --rerun --tick 1 --ttl 4s -- sh -c", "echo again >>events");
     expect((await second.ended()).status).toBe(0);
     expect([lines(), await outcomes("pod")]).toEqual([
       ["start1", "again"],
@@ -186,7 +186,7 @@ describe("job once", { timeout: 90_000 }, () => {
   });
 
   test("kills its program when the lock is broken", async () => {
-    const host = start("job once broken --tick 1 --ttl 3s -- ./worker");
+    const host = start("job once broken --rerun --tick 1 --ttl 3s -- ./worker");
     await logged("start1");
     unwrap(await client.locks.break("broken"));
     expect((await host.ended()).status).toBe(75);
@@ -203,12 +203,12 @@ describe("job once", { timeout: 90_000 }, () => {
       `"${process.execPath}" -e '${detach}' $$ $PPID
       until [ -e ready ]; do sleep 0.05; done; kill -${name} $$`,
     );
-    expect((await start(`job once ${name} --tick 1 -- ./first`).ended()).status).toBe(75);
+    expect((await start(`job once ${name} --rerun --tick 1 -- ./first`).ended()).status).toBe(75);
     expect(await outcomes(name)).toEqual(["interrupted"]);
   });
 
   test("fails its run if a signal ends only its program", async () => {
-    expect((await start("job once alone --tick 1 -- sh -c", "kill $$").ended()).status).toBe(143);
+    expect((await start("job once alone --rerun --tick 1 -- sh -c", "kill $$").ended()).status).toBe(143);
     expect(await outcomes("alone")).toEqual(["failed"]);
   });
 
@@ -216,7 +216,7 @@ describe("job once", { timeout: 90_000 }, () => {
     script("nap", "echo napping; exec sleep 300");
     script(
       "session",
-      `trap : INT; "${process.execPath}" "${keyholdMain}" job once tty --tick 1 -- ./nap; echo "exit $?"`,
+      `trap : INT; "${process.execPath}" "${keyholdMain}" job once tty --rerun --tick 1 -- ./nap; echo "exit $?"`,
     );
     const terminal = new Terminal(context, "./session", runOptions());
     await terminal.shows("napping");

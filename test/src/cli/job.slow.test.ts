@@ -41,7 +41,7 @@ function hang(run: (job: () => Promise<void>) => Promise<unknown>): Promise<void
 }
 
 test("a failed tick is no success for the next caller, and runs again only after a retry", async () => {
-  const call = (program: string) => keyhold("job once flaky --tick 2026-01-05 -- sh -c", program);
+  const call = (program: string) => keyhold("job once flaky --rerun --tick 2026-01-05 -- sh -c", program);
   expect(await call("exit 3")).toMatchObject({
     status: 3,
     stderr: expect.stringContaining(
@@ -64,34 +64,34 @@ test("a failed tick is no success for the next caller, and runs again only after
 });
 
 test("behind a hung run, only a call for that run's tick is silent", async () => {
-  await hang((job) => client.jobs.run("hung", { tick: 1, owner: hostile }, job));
-  expect(await keyhold("job once hung --tick 1 --wait 0s -- false")).toEqual(silent);
-  const blocked = await keyhold("job once hung --tick 2 --wait 0s -- true");
+  await hang((job) => client.jobs.run("hung", { rerun: true, tick: 1, owner: hostile }, job));
+  expect(await keyhold("job once hung --rerun --tick 1 --wait 0s -- false")).toEqual(silent);
+  const blocked = await keyhold("job once hung --rerun --tick 2 --wait 0s -- true");
   expect(blocked).toMatchObject({ status: 11, stderr: expect.stringContaining("hung") });
   expect(blocked.stderr).not.toContain("\u001b");
   expect((await keyhold("job rm hung")).status).toBe(4);
 });
 
 test("rm names the tick of the run that prevents it as a date", async () => {
-  await hang((job) => client.jobs.run("busy", { tick: new Date("2026-01-05") }, job));
+  await hang((job) => client.jobs.run("busy", { rerun: true, tick: new Date("2026-01-05") }, job));
   expect((await keyhold("job rm busy")).stderr).toContain("tick 2026-01-05T00:00:00Z is still");
 });
 
 test("a call far from any tick says so, also without a terminal", async () => {
   const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
   for (const program of ["true", "false"])
-    expect(await keyhold("job once elsewhere --cron", cron, "--", program)).toMatchObject({
+    expect(await keyhold("job once elsewhere --rerun --cron", cron, "--", program)).toMatchObject({
       status: 0,
       stderr: expect.stringContaining(`"${cron}" in UTC is not due`),
     });
 });
 
 test("a tick below the job's newest is reported, and runs after the job is deleted", async () => {
-  await keyhold("job once units --tick 2026-01-05 -- true");
-  expect((await keyhold("job once units --tick 20260106 -- true")).status).toBe(11);
+  await keyhold("job once units --rerun --tick 2026-01-05 -- true");
+  expect((await keyhold("job once units --rerun --tick 20260106 -- true")).status).toBe(11);
   expect((await keyhold("job rm units")).status).toBe(0);
   expect((await keyhold("job show units")).status).toBe(3);
-  expect((await keyhold("job once units --tick 20260106 -- sh -c", "exit 7")).status).toBe(7);
+  expect((await keyhold("job once units --rerun --tick 20260106 -- sh -c", "exit 7")).status).toBe(7);
 });
 
 test.each([
@@ -100,7 +100,7 @@ test.each([
 ])("an interrupted tick, called with '%s', exits with %i", async (flag, status, outcomes) => {
   const name = `interrupted${status}`;
   const stop = new AbortController();
-  await client.jobs.run(name, { tick: 1, signal: stop.signal }, (_, { signal }) => {
+  await client.jobs.run(name, { rerun: true, tick: 1, signal: stop.signal }, (_, { signal }) => {
     stop.abort();
     signal.throwIfAborted();
   });
@@ -109,12 +109,12 @@ test.each([
 });
 
 test.each([
-  [["once", "--", "true"], 2, "--cron"],
-  [["once", "--cron", "61 * * * *", "--", "true"], 2, "invalid cron expression"],
-  [["run", "--cron", "hourly", "--", "true"], 2, "invalid cron expression"],
-  [["run", "--cron", "0 3 * * *", "--time-zone", "Berlin", "--", "true"], 2, "unknown time zone"],
-  [["once", "--tick", "1", "--time-limit", "0s", "--", "true"], 2, "--time-limit"],
-  [["once", "--tick", "1", "--", "./missing"], 127, "command not found"],
+  [["once", "--rerun", "--", "true"], 2, "--cron"],
+  [["once", "--rerun", "--cron", "61 * * * *", "--", "true"], 2, "invalid cron expression"],
+  [["run", "--rerun", "--cron", "hourly", "--", "true"], 2, "invalid cron expression"],
+  [["run", "--rerun", "--cron", "0 3 * * *", "--time-zone", "Berlin", "--", "true"], 2, "unknown time zone"],
+  [["once", "--rerun", "--tick", "1", "--time-limit", "0s", "--", "true"], 2, "--time-limit"],
+  [["once", "--rerun", "--tick", "1", "--", "./missing"], 127, "command not found"],
 ])("job %j takes no tick", async ([form, ...args], status, message) => {
   expect(await keyhold(`job ${form} rejected`, ...args)).toMatchObject({
     status,
@@ -126,12 +126,12 @@ test.each([
 test.each(["2026-02-30", "2026-01-05T03:00", "1.5", ""])(
   "--tick '%s' is rejected",
   async (tick) => {
-    await expect(keyhold("job once x --tick", tick, "--", "true")).rejects.toThrow("Expected an");
+    await expect(keyhold("job once x --rerun --tick", tick, "--", "true")).rejects.toThrow("Expected an");
   },
 );
 
 test("ls, show and doctor report a failing job, and its error stays text", async () => {
-  await client.jobs.run("shop/it's late", { tick: 5, owner: "web-1" }, () => {
+  await client.jobs.run("shop/it's late", { rerun: true, tick: 5, owner: "web-1" }, () => {
     throw new Error(hostile);
   });
   expect((await keyhold("job ls shop/")).stdout.split("\n")[1].split(/ {2,}/)).toEqual([
