@@ -14,7 +14,11 @@ import { type Failure, say } from "../terminal/messages.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
 import type { KeyReports } from "./key-reports.ts";
 
-export type LiveKeys = ReadonlyMap<string, ConfigEntry>;
+/** `references` are the other keys whose values an entry includes. */
+export type LiveKeys = ReadonlyMap<
+  string,
+  ConfigEntry & { readonly references: readonly string[] }
+>;
 type Targets = NonNullable<WatchOptions["targets"]>;
 
 /**
@@ -60,7 +64,11 @@ export async function* liveKeys(
       const broken = [...item.broken].filter(([key]) => needs(key));
       const detail = broken[0]?.[1].detail;
       const { storeId, revision } = item;
-      if (detail === undefined) yield { ok: true, value: guarded(storeId, revision, item.entries) };
+      const entries = [...item.entries].map(
+        ([key, entry]) => [key, { ...entry, references: item.referencesOf(key) }] as const,
+      );
+      if (detail === undefined)
+        yield { ok: true, value: guarded(storeId, revision, new Map(entries)) };
       else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
       else {
         say(`Ignoring changes until this is fixed: ${detail}.`);

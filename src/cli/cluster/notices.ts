@@ -1,9 +1,14 @@
-/** Tells the user what a write keeps or leaves behind. None of this changes an exit code. */
+/** Reports what a write keeps or leaves behind. Only a lost protection stops the write. */
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { lookup } from "../../isomorphic/notices/common.ts";
 import { type KeyLease, leaseNotices, readTimesLeft } from "../../isomorphic/notices/leases.ts";
-import { type CopiedKey, rulesLeftBehind } from "../../isomorphic/notices/rules-left-behind.ts";
-import { say } from "../terminal/messages.ts";
+import {
+  type CopiedKey,
+  lostProtection,
+  rulesLeftBehind,
+} from "../../isomorphic/notices/rules-left-behind.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { fail, failWith, say } from "../terminal/messages.ts";
 import { formatDuration } from "../terminal/text.ts";
 
 export async function sayKeptLeases(
@@ -30,4 +35,14 @@ export async function sayRulesLeftBehind(
   copies: readonly CopiedKey[],
 ): Promise<void> {
   for (const line of await rulesLeftBehind(client, copies)) say(`Warning: ${line}`);
+}
+
+export async function rejectLostProtection(
+  client: KeyholdClient,
+  copies: readonly CopiedKey[],
+  options: { readonly moves: boolean },
+): Promise<Exit | undefined> {
+  const lost = await lostProtection(client, copies, options);
+  if (!lost.ok) return failWith("reading the policies", lost.error);
+  return lost.value === undefined ? undefined : fail("usage", `nothing was written. ${lost.value}`);
 }

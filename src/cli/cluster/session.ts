@@ -4,19 +4,20 @@ import { memberName } from "../../base/member-name.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { endEchoedLine, fail, failWith } from "../terminal/messages.ts";
-import { type Format, formats, print, type Report } from "../terminal/output.ts";
+import { type Format, formats, print } from "../terminal/output.ts";
 import { retryNotices } from "../terminal/retry-notices.ts";
 import { clientFor, whyCannotPropose } from "./approval.ts";
 import { type Connection, openClient, resolveConnection } from "./connection.ts";
 import { addConnectionFlags, connectionFlagsOf } from "./connection-flags.ts";
 import { keepRenewed } from "./login-file.ts";
+import { type CheckedReport, SensitiveOutput, withoutSensitive } from "./masking.ts";
 
 export type Session<Flags> = {
   readonly client: KeyholdClient;
   readonly connection: Connection;
   readonly flags: Flags;
-  /** Writes a report to stdout in the selected format. */
-  readonly print: (report: Report) => Promise<void>;
+  /** Writes a report to stdout in the selected format, unless it has a sensitive value. */
+  readonly print: (report: CheckedReport) => Promise<void>;
   readonly format: Format;
 };
 
@@ -80,10 +81,14 @@ export function onCluster<Flags, Args extends readonly unknown[]>(
       connection: connection.value,
       flags,
       format,
-      print: (report: Report) => print(report, format),
+      print: async (report: CheckedReport) =>
+        print(await withoutSensitive({ client: client.value, flags, format }, report), format),
     };
     try {
       setExit(await work(session, ...args));
+    } catch (error) {
+      if (!(error instanceof SensitiveOutput)) throw error;
+      setExit(fail(error.exit, error.message));
     } finally {
       client.value.close();
     }

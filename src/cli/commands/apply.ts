@@ -5,10 +5,11 @@
 
 import type { Command } from "commander";
 import { withApprovalFlags } from "../cluster/approval.ts";
-import { maskingFor, revealOption } from "../cluster/masking.ts";
+import { withMaskingFlags } from "../cluster/masking.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import {
   type FileFlags,
+  maskingOf,
   planFile,
   rejectConflicts,
   reportOf,
@@ -32,10 +33,13 @@ storage quota. It sees a policy only if you may read its whole prefix, and the q
 checks a new policy only against the keys that the file writes.`;
 
 export function defineApply(command: Command): void {
-  withFileFlags(withApprovalFlags(withClusterFlags(command, "table")))
+  withFileFlags(withApprovalFlags(withMaskingFlags(withClusterFlags(command, "table"))))
     .option("--prefix <text>", "prefix to add to each key", "")
     .option("-n, --dry-run", "show the changes, and which would be rejected, without writing them")
-    .option("--prune", "delete keys under the prefix that are not in the file")
+    .option(
+      "--prune",
+      "delete keys under the prefix that are not in the file, except sensitive ones",
+    )
     .option(
       "--force",
       "overwrite keys that changed after the export, that differ from another store's export, or that differ only in their order",
@@ -43,7 +47,6 @@ export function defineApply(command: Command): void {
     .addOption(amendOption())
     .addOption(dropRolloutOption())
     .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(revealOption())
     .addHelpText(
       "after",
       `${dryRunNote}\n${examples(
@@ -54,18 +57,16 @@ export function defineApply(command: Command): void {
     )
     .action(
       onCluster<ApplyFlags, [string]>(async (session, path) => {
-        const { client, flags, format } = session;
+        const { client, flags } = session;
         const planned = await planFile(client, path, flags);
         if ("exit" in planned) return planned.exit;
-        // Conflicts are shown as a table in every format.
-        const shownAs = planned.plan.conflicts.length > 0 ? "table" : format;
-        const show = await maskingFor({ client, flags, format: shownAs });
-        const rejected = await rejectConflicts(planned.plan, show);
+        const masking = maskingOf(flags, planned);
+        const rejected = await rejectConflicts(planned.plan, masking.show);
         if (rejected !== undefined) return rejected;
         const { kept } = planned.plan;
         const report = reportOf(
           planned.plan,
-          show,
+          masking,
           kept.length === 0 ? undefined : "nothing to write",
         );
         return writeOrPropose(session, planned, report);
@@ -74,13 +75,12 @@ export function defineApply(command: Command): void {
 }
 
 export function defineDiff(command: Command): void {
-  withFileFlags(withClusterFlags(command, "table"))
+  withFileFlags(withMaskingFlags(withClusterFlags(command, "table")))
     .option(
       "--prefix <text>",
-      "prefix to add to each key; other keys under it are listed as deletes",
+      "prefix to add to each key; other keys under it are listed as deletes, except sensitive ones",
       "",
     )
-    .addOption(revealOption())
     .addHelpText(
       "after",
       examples(
@@ -89,14 +89,14 @@ export function defineDiff(command: Command): void {
       ),
     )
     .action(
-      onCluster<FileFlags, [string]>(async ({ client, flags, format, print }, path) => {
+      onCluster<FileFlags, [string]>(async ({ client, flags, print }, path) => {
         const planned = await planFile(client, path, {
           ...flags,
           prune: "ifScoped",
           force: "values",
         });
         if ("exit" in planned) return planned.exit;
-        await print(reportOf(planned.plan, await maskingFor({ client, flags, format })));
+        await print(reportOf(planned.plan, maskingOf(flags, planned)));
         return planned.plan.steps.length === 0 ? "ok" : "found";
       }),
     );

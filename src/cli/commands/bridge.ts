@@ -1,4 +1,5 @@
 import type { Command } from "commander";
+import { type MaskingFlags, withMaskingFlags } from "../cluster/masking.ts";
 import { interruptSignal, onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type BridgeCounts, runBridge } from "../redis/bridge.ts";
 import { serveMetrics } from "../redis/bridge-metrics.ts";
@@ -6,7 +7,7 @@ import { connectRedis } from "../redis/connection.ts";
 import { integer, redisUrl, timeOption } from "../terminal/flag-values.ts";
 import { examples, fail, say } from "../terminal/messages.ts";
 
-type Flags = {
+type Flags = MaskingFlags & {
   readonly to: string;
   readonly prefix: string;
   readonly into: string;
@@ -16,7 +17,7 @@ type Flags = {
 };
 
 export function defineBridge(command: Command): void {
-  withClusterFlags(command.command("redis"))
+  withMaskingFlags(withClusterFlags(command.command("redis")))
     .description(
       "mirror keys into Redis until stopped; with several bridges, one is active and the rest stand by",
     )
@@ -25,7 +26,11 @@ export function defineBridge(command: Command): void {
       "Redis URL, such as redis://127.0.0.1:6379; use rediss:// for TLS",
       redisUrl,
     )
-    .option("--prefix <text>", "mirror only keys with this prefix", "")
+    .option(
+      "--prefix <text>",
+      "mirror only keys with this prefix; proposed values are skipped unless it starts with _staged/",
+      "",
+    )
     .option("--into <text>", "prefix to add to each Redis key", "keyhold:")
     .addOption(
       timeOption(
@@ -72,6 +77,7 @@ export function defineBridge(command: Command): void {
             into,
             ttlMs,
             adoptStore,
+            flags,
             signal,
             say,
             counts,

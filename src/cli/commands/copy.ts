@@ -24,7 +24,7 @@ import {
 import { transactionWritesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
-import { sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
+import { rejectLostProtection, sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { excludeOption, proposeAndReport, sayLeftOut } from "../documents/leaving-out.ts";
 import { failTooLarge, proposeTransaction } from "../documents/propose.ts";
@@ -67,7 +67,7 @@ export function defineCopy(command: Command): void {
     .addOption(excludeOption())
     .option(
       "--dry-run",
-      "list the affected keys without writing; the destination's policies and schemas are not checked",
+      "list the affected keys without writing; the destination's limits and schemas are not checked",
     )
     .option("-m, --comment <text>", "comment to record in the history")
     .addHelpText(
@@ -136,6 +136,8 @@ async function copy(
   const copies = all.filter((one) => !exclude.some((exclusion) => isExcluded(one, exclusion)));
   const leftOut = exclude.map((key) => ({ key, reason: "excluded" }) as const);
   const items = copies.map((one) => ({ from: one.entry.key, to: one.to }));
+  const rejected = await rejectLostProtection(client, items, { moves });
+  if (rejected !== undefined) return rejected;
   if (flags.propose && !moves) {
     const changes = copies.filter(isChange).map(asProposedChange);
     if (changes.length > transactionWritesMax) return failTooLarge(changes.length);

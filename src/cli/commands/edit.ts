@@ -8,7 +8,7 @@ import { defined } from "../../../openapi/client/options.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { expectationOf } from "../../isomorphic/changes/writes.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
-import { maskingFor } from "../cluster/masking.ts";
+import { maskingFor, readMasking, revealOption } from "../cluster/masking.ts";
 import { sayKeptLeases } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { conflictTable } from "../documents/conflicts.ts";
@@ -23,6 +23,7 @@ export function defineEdit(command: Command): void {
   withApprovalFlags(withClusterFlags(command))
     .argument("<key>", "key to edit or create")
     .option("-m, --comment <text>", "comment to record in the history")
+    .addOption(revealOption())
     .addHelpText(
       "after",
       examples(
@@ -46,6 +47,7 @@ async function edit(session: Session<ProposeFlags>, key: string): Promise<Exit> 
       "usage",
       `${key} has a binary value, which cannot be edited; use \`keyhold put --file\``,
     );
+  if (base !== undefined) (await readMasking(session)).omitted([key], { canOmit: false });
   const directory = mkdtempSync(join(tmpdir(), "keyhold-edit-"));
   // A key may be longer than a file name, and editors add suffixes for their own files.
   const file = join(

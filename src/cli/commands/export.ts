@@ -1,8 +1,9 @@
 import { type Command, Option } from "commander";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { Layers, originsOf } from "../../../openapi/client/live/layers.ts";
+import { type Layered, Layers, originsOf } from "../../../openapi/client/live/layers.ts";
 import { ok } from "../../base/result.ts";
 import { importWarnings } from "../../isomorphic/formats/export.ts";
+import { namesText } from "../../isomorphic/notices/common.ts";
 import {
   createMerge,
   type LayerFlags,
@@ -11,8 +12,9 @@ import {
   reportOrigins,
   withLayerFlags,
 } from "../cluster/layers.ts";
+import { readMasking, withMaskingFlags } from "../cluster/masking.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
-import { environmentOf } from "../documents/environment.ts";
+import { environmentOf, variableNameOf } from "../documents/environment.ts";
 import { type ExportForm, exportText, exportWarnings } from "../documents/export-text.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
@@ -26,7 +28,10 @@ type Flags = LayerFlags & {
 };
 
 export function defineExport(command: Command): void {
-  withLayerFlags(withClusterFlags(command), "another prefix to merge in, which implies --flat")
+  withLayerFlags(
+    withMaskingFlags(withClusterFlags(command)),
+    "another prefix to merge in, which implies --flat",
+  )
     .argument("[prefix]", "export only keys with this prefix", "")
     .addOption(
       new Option("--format <name>", "file format; env is for .env readers, and sh for shells")
@@ -87,7 +92,9 @@ async function run({ client, flags }: Session<Flags>, prefix: string): Promise<E
       ? createMerge(prefixes, flags)(lasting, skipped)
       : ok(new Layers(prefixes).merge(lasting, ({ value }) => value).names);
   if (!names.ok) return fail(names.error.exit, names.error.text);
-  const exported = [...names.value.values()].map((named) => ({
+  const all = [...names.value.values()];
+  const sensitive = (await readMasking({ client, flags })).omitted(all.flatMap(sourcesOf));
+  const exported = withoutKeys(all, new Set(sensitive), isVariables).map((named) => ({
     ...named,
     contentType: lasting.get(named.key)?.contentType ?? "",
   }));
@@ -103,13 +110,34 @@ async function run({ client, flags }: Session<Flags>, prefix: string): Promise<E
   writeData(text.value);
   const warnings = [
     ...exportWarnings(exported, { text: text.value, format, layout, isMerged }),
-    ...importWarnings([...lasting.values()], Buffer.byteLength(text.value)),
+    ...importWarnings(
+      [...lasting.values()].filter(({ key }) => !sensitive.includes(key)),
+      Buffer.byteLength(text.value),
+    ),
   ];
   for (const warning of warnings) say(`Warning: ${warning}`);
+  if (sensitive.length > 0) say(`Omitted as sensitive: ${namesText(sensitive)}.`);
   const left = skipped.length;
   const count = plural(exported.length, "key");
   say(`Exported ${count}${left === 0 ? "" : `; skipped ${left} attached to a lease`}.`);
   return "ok";
+}
+
+function sourcesOf({ key, keys = [key] }: Layered): readonly string[] {
+  return keys;
+}
+
+/** Drops each name that `keys` affect, so that an earlier layer's value does not take its place. */
+function withoutKeys(
+  names: readonly Layered[],
+  keys: ReadonlySet<string>,
+  isVariables: boolean,
+): readonly Layered[] {
+  const idOf = ({ name }: Layered) => (isVariables ? variableNameOf(name) : name);
+  const dropped = new Set(
+    names.filter((one) => sourcesOf(one).some((key) => keys.has(key))).map(idOf),
+  );
+  return names.filter((one) => !dropped.has(idOf(one)));
 }
 
 /** Names the keys on a lease that override another layer for every reader but an export. */

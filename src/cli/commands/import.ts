@@ -2,11 +2,12 @@
 import type { Command } from "commander";
 import type { Document } from "../../isomorphic/formats/document.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
-import { maskingFor, revealOption } from "../cluster/masking.ts";
+import { withMaskingFlags } from "../cluster/masking.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
   documentAt,
   type FileFlags,
+  maskingOf,
   planFor,
   reportOf,
   withFileFlags,
@@ -81,11 +82,10 @@ export function defineImport(command: Command): void {
 }
 
 function withImportFlags(command: Command): Command {
-  return withApprovalFlags(withClusterFlags(command, "table"))
+  return withApprovalFlags(withMaskingFlags(withClusterFlags(command, "table")))
     .option("--prefix <text>", "prefix to add to each key", "")
     .option("-n, --dry-run", "show the keys to be created without writing them")
-    .option("-m, --comment <text>", "comment to record in the history")
-    .addOption(revealOption());
+    .option("-m, --comment <text>", "comment to record in the history");
 }
 
 async function create(
@@ -93,7 +93,7 @@ async function create(
   entries: Document["entries"],
   copiesTo?: string,
 ): Promise<Exit | number> {
-  const { client, flags, format } = session;
+  const { client, flags } = session;
   const planned = await planFor(client, flags.prefix, { entries, isSameValue: isSameAsInFile });
   if ("exit" in planned) return planned.exit;
   const plan = {
@@ -103,8 +103,8 @@ async function create(
   const skipped = planned.plan.steps
     .filter(({ before }) => before !== undefined)
     .map(({ key }) => key);
-  const show = await maskingFor({ client, flags, format });
-  const report = reportOf(plan, show, skipped.length === 0 ? undefined : "nothing to create");
+  const masking = maskingOf(flags, { ...planned, copiesTo });
+  const report = reportOf(plan, masking, skipped.length === 0 ? undefined : "nothing to create");
   const exit = await writeOrPropose(session, { ...planned, plan, copiesTo }, report);
   if (exit !== "ok" || skipped.length === 0) return exit;
   const apply = flags.prefix === "" ? "`keyhold apply`" : "`keyhold apply` with the same --prefix";

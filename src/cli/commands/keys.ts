@@ -16,7 +16,7 @@ import { utf8Of } from "../../isomorphic/formats/text.ts";
 import { valueBytesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { guardedDelete, guardedPut, ifHeldOption } from "../cluster/guarded-writes.ts";
-import { maskingFor, revealOption } from "../cluster/masking.ts";
+import { maskingFor, readMasking, revealOption, withMaskingFlags } from "../cluster/masking.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { confirmKeys, proposeDeletions, proposePrefixDeletion } from "../documents/deletions.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
@@ -38,7 +38,7 @@ import {
   failWith,
   say,
 } from "../terminal/messages.ts";
-import { rawOf } from "../terminal/output.ts";
+import { formatValue, rawOf } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { commandLine, plural, truncateLine } from "../terminal/text.ts";
 
@@ -71,26 +71,35 @@ export function defineGet(command: Command): void {
           ...defined({ revision: flags.revision }),
           ...(flags.stale === true ? { consistency: "stale" as const } : {}),
         };
-        const masking = () => maskingFor({ client, flags, format }, options.consistency);
+        const policyOptions = defined({ consistency: options.consistency });
         if (flags.resolve === true) {
           const resolved = await client.config.resolve(key, options);
           if (!resolved.ok) return failToGet(key, resolved.error);
           const { value, revision, references } = resolved.value;
-          const show = await masking();
-          // The value includes those of the keys that it refers to.
-          const shown = [key, ...Object.keys(references)].map((source) => show(source, value));
+          const referred = Object.keys(references);
+          const masking =
+            format === "table" || referred.length > 0
+              ? await readMasking({ client, flags }, policyOptions)
+              : undefined;
+          // The user has named this key, but not those that it refers to.
+          const isNamed = masking?.sensitive.ok && masking.hides(key);
+          if (format !== "table" && !isNamed) masking?.omitted(referred, { canOmit: false });
+          const isHidden = masking !== undefined && [key, ...referred].some(masking.hides);
           const human = {
             headers: ["KEY", column.shortened("VALUE"), "REVISION"],
-            rows: [[key, shown.includes(mask) ? mask : show(key, value), revision]],
+            rows: [[key, isHidden ? mask : formatValue(value), revision]],
           };
-          await print({ data: resolved.value, raw: rawOf(value), human });
+          await print({ data: resolved.value, raw: rawOf(value), human, sourcesOf: () => [] });
           return "ok";
         }
         const read = await client.config.get(key, options);
         if (!read.ok) return failToGet(key, read.error);
         const { value, version, modRevision, updatedAt, comment } = read.value;
+        const show = await maskingFor({ client, flags, format }, policyOptions);
         await print({
           data: read.value,
+          // Reading one key by its name is how a script gets a secret.
+          sourcesOf: () => [],
           raw: format === "raw" ? await asWritten(client, read.value, options) : "",
           human: {
             headers: [
@@ -101,7 +110,7 @@ export function defineGet(command: Command): void {
               column.whole("UPDATED", "below"),
               column.shortened("COMMENT", "below"),
             ],
-            rows: [[key, (await masking())(key, value), version, modRevision, updatedAt, comment]],
+            rows: [[key, show(key, value), version, modRevision, updatedAt, comment]],
           },
         });
         return "ok";
@@ -234,7 +243,7 @@ async function put(
     return exit;
   }
   if (value instanceof ExactNumber && /^-?\d{16,}$/.test(value.text))
-    say(`Stored every digit of ${value.text}, but JavaScript rounds it. Use --string for an ID.`);
+    say("Stored every digit of the number, but JavaScript rounds it. Use --string for an ID.");
   const { created, modRevision } = written.value;
   const verb = created ? "created" : "updated";
   await print({
@@ -449,10 +458,9 @@ function failWithPrefix(prefix: string, error: Failure, deleted: number): Exit {
 const displayLengthMax = 60;
 
 export function defineLs(command: Command): void {
-  withClusterFlags(command, "table")
+  withMaskingFlags(withClusterFlags(command, "table"))
     .argument("[prefix]", "list only keys with this prefix", "")
     .option("--keys", "omit the values")
-    .addOption(revealOption())
     .addHelpText(
       "after",
       examples(

@@ -47,7 +47,7 @@ function withRuleFlags(command: Command): Command {
       "--needs-approval",
       "require a second principal to approve each change (see keyhold request)",
     )
-    .option("--sensitive", "mask the values in the console, in tables and in notifications")
+    .option("--sensitive", "mask the values, and keep them out of exports and other output")
     .option("--keys <number>", "maximum number of keys", count)
     .option("--bytes <number>", "maximum total size of the values, in bytes", count)
     .option(

@@ -3,11 +3,13 @@
  * and after each change.
  */
 
-import type { Command } from "commander";
+import { existsSync } from "node:fs";
+import { type Command, InvalidArgumentError } from "commander";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { locate, originsOf, parentsOf } from "../../../openapi/client/live/layers.ts";
 import { messageOf } from "../../base/assert.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import { isSensitive } from "../../isomorphic/access/sensitive.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { decodeText, utf8Of } from "../../isomorphic/formats/text.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
@@ -21,7 +23,8 @@ import {
   withLayerFlags,
   withResolveFlags,
 } from "../cluster/layers.ts";
-import { liveKeys } from "../cluster/live-keys.ts";
+import { type LiveKeys, liveKeys } from "../cluster/live-keys.ts";
+import { readSensitive } from "../cluster/masking.ts";
 import { readPermits } from "../cluster/permits.ts";
 import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { readFileWithin } from "../documents/read-file.ts";
@@ -37,6 +40,7 @@ import { formatDuration } from "../terminal/text.ts";
 
 type Flags = LayerFlags & {
   readonly out?: string;
+  readonly mode?: number;
   readonly once?: true;
   readonly reloadTimeout: number;
   readonly timeout: number;
@@ -63,6 +67,11 @@ export function defineRender(command: Command): void {
       "-o, --out <file>",
       "file to keep up to date; - writes standard output once, which is the default",
     )
+    .option(
+      "--mode <octal>",
+      "the file's mode, such as 640 (default: an existing file's own; a new file gets 600 if it has a sensitive value, and otherwise 644)",
+      fileMode,
+    )
     .option("--once", "write the file once and exit; exit code 1 if the reload command fails")
     .addOption(
       timeOption(
@@ -81,11 +90,18 @@ export function defineRender(command: Command): void {
     .action(onCluster<Flags, [string, readonly string[]]>(keep));
 }
 
+function fileMode(text: string): number {
+  if (!/^0?[0-7]{3}$/.test(text)) throw new InvalidArgumentError("Expected a mode such as 640.");
+  return Number.parseInt(text, 8);
+}
+
 async function keep(
   { client, connection, flags }: Session<Flags>,
   path: string,
   reload: readonly string[],
 ): Promise<Exit> {
+  const isStdout = (flags.out ?? "-") === "-";
+  if (isStdout && flags.mode !== undefined) return fail("usage", "--mode requires a file in --out");
   const template = templateAt(path);
   if (!template.ok) return fail("usage", template.error);
   const { keys } = template.value;
@@ -95,7 +111,7 @@ async function keep(
   const targets =
     flags.layer?.map((prefix) => ({ kind: "config" as const, prefix })) ??
     keys.map((key) => ({ kind: "config" as const, key }));
-  const isOnce = flags.once === true || (flags.out ?? "-") === "-";
+  const isOnce = flags.once === true || isStdout;
   const reports = isOnce ? undefined : new KeyReports();
   const prefixes = flags.layer ?? [""];
   // A key such as db/port is also the origin of the field in {{ db .port }}.
@@ -138,13 +154,29 @@ async function keep(
       reports?.rejected(live.value);
       continue;
     }
-    const exit = await publish(text.value, { flags, reload, variables, signal, last });
+    const createsFile = !isStdout && flags.mode === undefined && !existsSync(flags.out ?? "");
+    const newMode = createsFile && !(await hasSensitive(client, live.value, needs)) ? 0o644 : 0o600;
+    const exit = await publish(text.value, { flags, reload, variables, signal, last, newMode });
     if (exit === "cannotWrite" || isOnce) return exit;
     last = { text: text.value, exit };
     if (exit === "ok") reports?.used(live.value);
     else reports?.rejected(live.value);
   }
   return isOnce ? fail("failed", `${path}: stopped by a signal before it was rendered`) : "ok";
+}
+
+/** Whether a needed key, or one that it refers to, may be sensitive. */
+async function hasSensitive(
+  client: KeyholdClient,
+  keys: LiveKeys,
+  needs: (key: string) => boolean,
+): Promise<boolean> {
+  const used = [...keys.values()].filter(({ key }) => needs(key));
+  const sources = used.flatMap(({ key, references }) => [key, ...references]);
+  const sensitive = await readSensitive(client);
+  if (sensitive.ok) return sources.some((key) => isSensitive(key, sensitive.value));
+  say(`The file gets mode 600, because reading the policies failed (${sensitive.error.code}).`);
+  return true;
 }
 
 function valuesOf(names: Names): Map<string, unknown> {
@@ -176,6 +208,7 @@ type Publishing = {
   readonly variables: Variables;
   readonly signal: AbortSignal;
   readonly last: Published | undefined;
+  readonly newMode: number;
 };
 
 /**
@@ -185,14 +218,14 @@ type Publishing = {
  */
 async function publish(
   text: string,
-  { flags, reload, variables, signal, last }: Publishing,
+  { flags, reload, variables, signal, last, newMode }: Publishing,
 ): Promise<Exit> {
   if (flags.out === undefined || flags.out === "-") {
     writeData(text);
     return "ok";
   }
   try {
-    const hasChanged = replaceFile(flags.out, text);
+    const hasChanged = replaceFile(flags.out, text, { mode: flags.mode, newMode });
     if (reload.length === 0) return "ok";
     if (!hasChanged && last?.text === text) return last.exit;
   } catch (error) {

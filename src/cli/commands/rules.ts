@@ -22,6 +22,7 @@ export function defineRuleCommands(command: Command, noun: "schema" | "policy"):
         const { value } = read.value;
         await print({
           data: value,
+          sourcesOf: () => [],
           raw: rawOf(value),
           human: exactJson.stringify(value, undefined, 2).split("\n"),
         });

@@ -2,26 +2,25 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { Condition, TransactionWrite } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
 import { at } from "../../base/assert.ts";
+import { err, ok } from "../../base/result.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, proposeTransaction } from "../documents/propose.ts";
-import { jsonOrString, typedArgument } from "../documents/values.ts";
+import { jsonOrString, type Typed, typedArgument } from "../documents/values.ts";
 import { guard, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith } from "../terminal/messages.ts";
 
 type TxnFlags = {
-  readonly [Name in "ifRevision" | "ifAbsent" | "ifValue" | "ifHeld"]?: readonly Condition[];
+  readonly [Name in "ifRevision" | "ifAbsent" | "ifHeld"]?: readonly Condition[];
 } & {
-  readonly [Name in "put" | "del"]?: readonly TransactionWrite[];
-} & ProposeFlags;
+  readonly [Name in "put" | "ifValue"]?: readonly Pair[];
+} & { readonly del?: readonly TransactionWrite[] } & ProposeFlags;
+
+type Pair = readonly [key: string, rest: string];
 
 export function defineTxn(command: Command): void {
   withApprovalFlags(withClusterFlags(command, "table"))
-    .option(
-      "--put <key=value>",
-      "set a key to a JSON value or a string; repeatable",
-      each((text) => withValue(text, typedArgument)),
-    )
+    .option("--put <key=value>", "set a key to a JSON value or a string; repeatable", each(split))
     .option(
       "--del <key>",
       "delete a key if it exists; repeatable",
@@ -35,7 +34,7 @@ export function defineTxn(command: Command): void {
     .option(
       "--if-value <key=value>",
       "require the key to have exactly this value, as put would store it; repeatable",
-      each((text) => withValue(text, jsonOrString)),
+      each(split),
     )
     .option(
       "--if-absent <key>",
@@ -57,17 +56,16 @@ export function defineTxn(command: Command): void {
     .action(
       onCluster<TxnFlags, []>(async (session) => {
         const { client, flags, print } = session;
-        const {
-          put = [],
-          del = [],
-          ifRevision = [],
-          ifValue = [],
-          ifAbsent = [],
-          ifHeld = [],
-          comment,
-        } = flags;
-        const conditions = [...ifRevision, ...ifValue, ...ifAbsent, ...ifHeld];
-        const writes = [...put.map((write) => ({ ...write, ...defined({ comment }) })), ...del];
+        const { del = [], ifRevision = [], ifAbsent = [], ifHeld = [], comment } = flags;
+        const put = withValues(flags.put, typedArgument);
+        if (!put.ok) return fail("usage", put.error);
+        const ifValue = withValues(flags.ifValue, jsonOrString);
+        if (!ifValue.ok) return fail("usage", ifValue.error);
+        const conditions = [...ifRevision, ...ifValue.value, ...ifAbsent, ...ifHeld];
+        const writes = [
+          ...put.value.map((write) => ({ ...write, ...defined({ comment }) })),
+          ...del,
+        ];
         if (writes.length === 0)
           return fail("usage", "a transaction needs at least one --put or --del");
         if (flags.propose) return proposeTransaction(session, { conditions, writes });
@@ -91,15 +89,19 @@ export function defineTxn(command: Command): void {
 }
 
 /** Returns a parser for a repeatable flag. */
-function each<Item extends Condition | TransactionWrite>(read: (text: string) => Item) {
+function each<Item extends Condition | TransactionWrite | Pair>(read: (text: string) => Item) {
   return (text: string, earlier: readonly Item[] = []) => [...earlier, read(text)];
 }
 
-function withValue(text: string, read: typeof typedArgument) {
-  const [key, rest] = split(text);
-  const typed = read(rest);
-  if (!typed.ok) throw new InvalidArgumentError(`${typed.error.replace(/^t/, "T")}.`);
-  return { key, ...typed.value };
+/** Commander would repeat an invalid value, which may be a secret, so this runs after it. */
+function withValues(pairs: readonly Pair[] = [], read: typeof typedArgument) {
+  const found: (Typed & { readonly key: string })[] = [];
+  for (const [key, text] of pairs) {
+    const typed = read(text);
+    if (!typed.ok) return err(`${key}: ${typed.error}`);
+    found.push({ key, ...typed.value });
+  }
+  return ok(found);
 }
 
 function withRevision(text: string): Condition {
@@ -107,7 +109,7 @@ function withRevision(text: string): Condition {
   return { key, expect: { revision: revision(rest) } };
 }
 
-function split(text: string): readonly [key: string, rest: string] {
+function split(text: string): Pair {
   const end = text.indexOf("=");
   if (end < 1) throw new InvalidArgumentError("Expected KEY=VALUE.");
   return [text.slice(0, end), text.slice(end + 1)];

@@ -4,6 +4,7 @@ import { defined } from "../../../openapi/client/options.ts";
 import { mergePatch } from "../../base/merge-patch.ts";
 import { isFields } from "../../isomorphic/formats/reading.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
+import { readMasking, revealOption } from "../cluster/masking.ts";
 import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, withClusterFlags } from "../cluster/session.ts";
 import { type ProposeFlags, propose } from "../documents/propose.ts";
@@ -83,20 +84,28 @@ export function defineAdd(command: Command): void {
     .option("--min <number>", "fail if the result would be less than this", anyNumber)
     .option("--max <number>", "fail if the result would be greater than this", anyNumber)
     .option("-m, --comment <text>", "comment to record in the history")
+    .addOption(revealOption())
     .addHelpText(
       "after",
       examples("keyhold add builds/number", "keyhold add tickets/left --by -1 --min 0"),
     )
     .action(
-      onCluster<AddFlags, [string]>(async ({ client, flags, print }, key) => {
+      onCluster<AddFlags, [string]>(async ({ client, flags, format, print }, key) => {
         const { by, min, max, comment } = flags;
+        // Before the write, because a script would repeat an addition that seems to have failed.
+        const masking = await readMasking({ client, flags });
+        if (!masking.sensitive.ok) return failWith(key, masking.sensitive.error);
+        if (format !== "table") masking.omitted([key], { canOmit: false });
         const added = await client.config.add(key, by, defined({ min, max, comment }));
+        if (!added.ok && added.error.code === "out_of_range" && masking.hides(key))
+          return failWith(key, { ...added.error, detail: "The sum would be out of range." });
         if (!added.ok) return failWith(key, added.error);
         const { value, modRevision } = added.value;
         await print({
           data: added.value,
           raw: String(value),
-          human: `${key} is ${value} at revision ${modRevision}`,
+          human: `${key} is ${masking.show(key, value)} at revision ${modRevision}`,
+          masking,
         });
         await sayIfOnLease(client, key);
         return "ok";

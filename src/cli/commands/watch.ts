@@ -1,9 +1,16 @@
 import { type Command, Option } from "commander";
 import type { WatchEvent, WatchItem } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
-import { maskingFor, revealOption, type ShowValue } from "../cluster/masking.ts";
+import { mask } from "../../isomorphic/access/sensitive.ts";
+import {
+  followMasking,
+  type Masking,
+  type ShowValue,
+  withMaskingFlags,
+} from "../cluster/masking.ts";
 import { interruptSignal, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
+import { pause } from "../cluster/standby.ts";
+import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { revision } from "../terminal/flag-values.ts";
 import { examples, failWith } from "../terminal/messages.ts";
 import { formatValue, writeData } from "../terminal/output.ts";
@@ -20,7 +27,7 @@ type Flags = {
 };
 
 export function defineWatch(command: Command): void {
-  withClusterFlags(command, "table")
+  withMaskingFlags(withClusterFlags(command, "table"))
     .argument("[prefix]", "watch only names with this prefix", "")
     .addOption(
       new Option("--kind <kind>", "kind of resource to watch").choices(kinds).default("config"),
@@ -33,7 +40,6 @@ export function defineWatch(command: Command): void {
     .option("--events <kinds...>", "print only these event kinds, such as configDeleted")
     .option("--previous", "include each key's previous version; use with -o jsonl")
     .option("--from <revision>", "replay changes starting at this revision", revision)
-    .addOption(revealOption())
     .addHelpText(
       "after",
       examples(
@@ -43,10 +49,6 @@ export function defineWatch(command: Command): void {
     )
     .action(onCluster<Flags, [string]>(follow));
 }
-
-/** A policy that is set during a watch takes effect after this time. */
-const policiesAgeMsMax = 1_000;
-const formatAll: ShowValue = (_, value) => formatValue(value);
 
 async function follow(
   { client, flags, print, format }: Session<Flags>,
@@ -60,7 +62,8 @@ async function follow(
       ? { kind }
       : { kind, prefix, ...defined({ previous: flags.previous, events: flags.events }) },
   ];
-  let masking = { show: formatAll, readAtMs: Number.NEGATIVE_INFINITY };
+  const maskingAt = followMasking({ client, flags }, { prefix, signal });
+  const hasValues = kind === "config" && format !== "raw";
   for await (const item of client.watch({
     targets,
     from: start,
@@ -68,18 +71,33 @@ async function follow(
     onStatus: noticeWatchStatus,
   })) {
     if (item.kind === "failed") return failWith("watch", item.error);
-    const hasValues = kind === "config" && (item.kind === "events" || item.kind === "snapshot");
-    if (hasValues && performance.now() - masking.readAtMs > policiesAgeMsMax) {
-      const show = await maskingFor({ client, flags, format }, "stale");
-      masking = { show, readAtMs: performance.now() };
+    let masking: Masking | undefined;
+    if (hasValues && item.kind !== "progress") {
+      masking = await maskingAt(item);
+      while (format !== "table" && isOutage(masking) && !signal.aborted) {
+        await pause(signal);
+        masking = await maskingAt(item);
+      }
+      if (signal.aborted) break;
+      if (format !== "table") masking.omittedUnder(prefix);
     }
-    for (const { data, line } of linesOf(item, masking.show)) {
+    for (const { data, line } of linesOf(item, masking?.show ?? (() => mask))) {
       // The stream is endless, so every change is a separate document.
-      await print({ data, raw: "key" in data ? String(data.key) : printable(line), human: line });
+      await print({
+        data,
+        raw: "key" in data ? String(data.key) : printable(line),
+        human: line,
+        masking,
+      });
       if (format === "yaml") writeData("---\n");
     }
   }
   return "ok";
+}
+
+/** A watch waits out an outage, and so does the check of its values. */
+function isOutage({ sensitive }: Masking): boolean {
+  return !sensitive.ok && exitOf(sensitive.error.code) !== "denied";
 }
 
 type Line = { readonly data: { readonly revision: number } & object; readonly line: string };

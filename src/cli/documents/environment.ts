@@ -81,7 +81,7 @@ type Variable = {
   readonly isAlias: boolean;
 };
 
-function variableNameOf(name: string): string {
+export function variableNameOf(name: string): string {
   return name
     .replace(/^[^A-Za-z0-9]+/, "")
     .replaceAll(/[^A-Za-z0-9]+/g, "_")

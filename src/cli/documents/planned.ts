@@ -6,6 +6,8 @@
 import { type Command, Option } from "commander";
 import { endsWithSeparator } from "../../../openapi/client/config/separator.ts";
 import type { ConfigItem, KeyholdClient, Result } from "../../../openapi/client/index.ts";
+import { ok } from "../../base/result.ts";
+import { isSensitive } from "../../isomorphic/access/sensitive.ts";
 import {
   type Base,
   type Desired,
@@ -17,6 +19,7 @@ import {
 } from "../../isomorphic/changes/plan.ts";
 import {
   isSkippedAsStaged,
+  policyIn,
   stagedWarning,
   withPoliciesAfterKeys,
 } from "../../isomorphic/changes/reserved-keys.ts";
@@ -28,16 +31,23 @@ import {
   readDocument,
 } from "../../isomorphic/formats/document.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
-import { stagedRoot } from "../../machine/rule-keys.ts";
-import type { ShowValue } from "../cluster/masking.ts";
+import { namesText } from "../../isomorphic/notices/common.ts";
+import { policyScope, stagedRoot } from "../../machine/rule-keys.ts";
+import {
+  type CheckedReport,
+  Masking,
+  readSensitive,
+  type Sensitive,
+  type ShowValue,
+} from "../cluster/masking.ts";
 import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
-import { sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
+import { rejectLostProtection, sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
 import { readPermits } from "../cluster/permits.ts";
 import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer } from "../terminal/flag-values.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
-import { formatList, type Report, sayBlocks } from "../terminal/output.ts";
+import { formatList, sayBlocks } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
@@ -62,6 +72,8 @@ export type FileFlags = Pick<DocumentOptions, "format" | "document" | "flatten" 
 export type Planned = {
   readonly plan: Plan;
   readonly permits: Permits;
+  /** The prefixes that the store or the file marks as sensitive. */
+  readonly sensitive: Sensitive;
   readonly applied?: Applied | undefined;
   /** The `--prefix` that an export gets, which makes its keys copies. */
   readonly copiesTo?: string | undefined;
@@ -269,7 +281,42 @@ export async function planFor(
       else return { exit: failWith(key, base.error) };
     }
   }
-  return { plan: planOf(desired, current, bases), permits };
+  const sensitive = withOwnPolicies(await readSensitive(client), entries);
+  const plan = planOf(desired, current, bases);
+  if (plan.steps.every(({ after }) => after !== undefined)) return { plan, permits, sensitive };
+  if (!sensitive.ok) return { exit: failWith("reading the policies", sensitive.error) };
+  return { plan: sparingSensitive(plan, sensitive.value), permits, sensitive };
+}
+
+function withOwnPolicies(stored: Sensitive, entries: Desired["entries"]): Sensitive {
+  const own = [...entries].flatMap(([key, content]) => {
+    const prefix = policyScope(key);
+    return prefix !== undefined && policyIn(content).sensitive ? [prefix] : [];
+  });
+  return stored.ok ? ok([...stored.value, ...own]) : stored;
+}
+
+/** A secret is rightly missing from a file in git. The policy that masks it stays with it. */
+function sparingSensitive(plan: Plan, prefixes: readonly string[]): Plan {
+  const deletions = plan.steps.filter(({ after }) => after === undefined);
+  const secrets = deletions.filter(({ key }) => isSensitive(key, prefixes));
+  const policies = deletions.filter(({ key, before }) => {
+    const prefix = policyScope(key);
+    if (prefix === undefined || !policyIn(before).sensitive) return false;
+    return secrets.some((secret) => isSensitive(secret.key, [prefix]));
+  });
+  const spared = new Set([...secrets, ...policies]);
+  if (spared.size > 0)
+    say(
+      `Kept ${namesText([...spared].map(({ key }) => key))}: sensitive keys and their policies are not pruned. To delete them, use \`keyhold del\`.`,
+    );
+  return { ...plan, steps: plan.steps.filter((step) => !spared.has(step)) };
+}
+
+/** The keys of an export stay sensitive under the `--prefix` that it gets. */
+export function maskingOf(flags: object, { sensitive, copiesTo }: Planned): Masking {
+  if (!sensitive.ok || !copiesTo) return new Masking(flags, sensitive);
+  return new Masking(flags, ok(sensitive.value.flatMap((one) => [one, copiesTo + one])));
 }
 
 /** Shows each conflict and how to resolve it. Returns undefined if there is none. */
@@ -301,9 +348,10 @@ function nearDifference(before: string, after: string): readonly string[] {
 /** Describes the steps in every output format. */
 export function reportOf(
   { steps, kept, reordered }: Plan,
-  show: ShowValue,
+  masking: Masking,
   ifEmpty = reordered.length === 0 ? "nothing differs" : "only the order differs",
-): Report {
+): CheckedReport {
+  const { show } = masking;
   const items = steps.map((step) => ({
     key: step.key,
     change: kindOf(step),
@@ -322,6 +370,7 @@ export function reportOf(
     return [kindOf(step), step.key, ...shown.map(shortened)];
   });
   return {
+    masking,
     data: items,
     items,
     raw: steps.map(({ key }) => key).join("\n"),
@@ -344,21 +393,20 @@ export function reportOf(
 export async function writeOrPropose(
   session: Session<ProposeFlags & { readonly dryRun?: true }>,
   planned: Planned,
-  report: Report,
+  report: CheckedReport,
 ): Promise<Exit | number> {
   const { client, flags, format, print } = session;
   const { steps } = planned.plan;
   const proposes = flags.propose === true && steps.length > 0;
+  const { copiesTo } = planned;
+  const copies = steps.flatMap(({ key, after }) =>
+    copiesTo && after ? { from: key.slice(copiesTo.length), to: key } : [],
+  );
+  const rejected = await rejectLostProtection(client, copies, { moves: false });
+  if (rejected !== undefined) return rejected;
   // The formats for programs hold one document, which is then the change request.
   if (!proposes || flags.dryRun || format === "table") await print(report);
-  const { copiesTo } = planned;
-  if (copiesTo)
-    await sayRulesLeftBehind(
-      client,
-      steps.flatMap(({ key, after }) =>
-        after ? { from: key.slice(copiesTo.length), to: key } : [],
-      ),
-    );
+  await sayRulesLeftBehind(client, copies);
   if (!proposes) return execute(client, planned, flags);
   if (flags.dryRun) return predictChangeRequest(client, planned, flags);
   return propose(

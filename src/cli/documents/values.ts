@@ -38,9 +38,9 @@ export function typedArgument(text: string): Result<Typed, string> {
   if (!intact.ok) return intact;
   const isHash = hashLikeNumber.test(text) && !/^0\d/.test(text);
   if (!isHash && !versionLikeNumber.test(text)) return jsonOrString(text);
-  const number = isHash ? text.replace(/e/i, "e+") : text.replace(/0+$/, "");
+  const number = isHash ? "with e+ for its exponent" : "without its last zero";
   return err(
-    `${text} may be text or a number. Write '"${text}"' for the text, or ${number} for the number`,
+    `the value may be text or a number. Write text as a JSON string, such as '"1.10"', or the number ${number}`,
   );
 }
 
@@ -61,9 +61,14 @@ export function jsonOrString(text: string): Result<Typed, string> {
   } catch (error) {
     if (!/^\s*[[{"]/.test(text)) return ok({ value: text });
     return err(
-      `the value looks like JSON but is not valid (${messageOf(error)}); to store it as text, write it as a JSON string, or use \`put --string\``,
+      `the value looks like JSON but is not valid${positionIn(error)}; to store it as text, write it as a JSON string, or use \`put --string\``,
     );
   }
+}
+
+/** The rest of the parser's message may quote the text, which may be a secret. */
+function positionIn(error: unknown): string {
+  return / at position \d+(?: \(line \d+ column \d+\))?$/.exec(messageOf(error))?.[0] ?? "";
 }
 
 /**
@@ -90,7 +95,7 @@ export function typedFile(
   try {
     return ok({ value: jsonAsWritten.parse(decoded.value), contentType: type });
   } catch (error) {
-    return err(`${name} is not valid JSON: ${messageOf(error)}`);
+    return err(`${name} is not valid JSON${positionIn(error)}`);
   }
 }
 

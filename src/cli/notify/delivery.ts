@@ -4,9 +4,8 @@ import { createHash } from "node:crypto";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import { isSensitive } from "../../isomorphic/access/sensitive.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
-import { maskedNotice } from "../cluster/masking.ts";
+import { Masking, readSensitive } from "../cluster/masking.ts";
 import { pause } from "../cluster/standby.ts";
 import { consoleFragment, type Notification, type Report } from "./notifications.ts";
 import { type RetryOptions, retry } from "./retry.ts";
@@ -115,12 +114,9 @@ export class Delivery {
 
   async #sensitivity(): Promise<(key: string) => boolean> {
     const { client, say } = this.#options;
-    const policies = await client.config.policies.usage({ signal: this.#over });
-    if (policies.ok) {
-      const prefixes = policies.value.sensitivePrefixes;
-      return (key) => isSensitive(stagedRoot + key, prefixes);
-    }
-    if (!this.#over.aborted) say(maskedNotice(policies.error));
-    return () => true;
+    const sensitive = await readSensitive(client, { signal: this.#over });
+    if (this.#over.aborted) return () => true;
+    const masking = new Masking({}, sensitive, say);
+    return (key) => masking.hides(stagedRoot + key);
   }
 }

@@ -1,6 +1,15 @@
+import { isDeepStrictEqual } from "node:util";
 import type { Hold, KeyholdClient, WatchOptions } from "../../../openapi/client/index.ts";
 import type { FencedError, RedisScripts } from "../../../openapi/redis/fenced-redis.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import {
+  followMasking,
+  type Masking,
+  type MaskingFlags,
+  type Position,
+  readMasking,
+  SensitiveOutput,
+} from "../cluster/masking.ts";
 import { pause, type StandbyOptions, whileElected } from "../cluster/standby.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
 import { RedisMisconfigured, reasonOf } from "./connection.ts";
@@ -14,6 +23,8 @@ export type BridgeOptions = StandbyOptions & {
   readonly into: string;
   /** Take over a mirror that was made from another store. */
   readonly adoptStore: boolean;
+  /** What to do with sensitive keys. Without a choice, the bridge stops if it could meet one. */
+  readonly flags?: MaskingFlags;
   readonly counts: BridgeCounts;
 };
 
@@ -55,6 +66,10 @@ export function runBridge(options: BridgeOptions): Promise<Result<void, BridgeFa
 
 async function untilWritable(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
   const { signal, say, counts, into } = options;
+  // A standby must not find out only when it has to take over.
+  const omitted = omittedBy(await readMasking(sourceOf(options), { signal }), options);
+  if (!omitted.ok && omitted.error.kind !== "again")
+    return err({ exit: omitted.error.kind, why: omitted.error.why });
   let lastLogged = "";
   while (!signal.aborted) {
     const failure = await writeFailure(options);
@@ -80,7 +95,7 @@ function writeFailure({ redis, into }: BridgeOptions): Promise<unknown> {
 }
 
 /** Why a round of mirroring ended. `again` means that a retry may succeed. */
-type RoundEnd = { readonly kind: "again" | "fatal"; readonly why: string };
+type RoundEnd = { readonly kind: "again" | BridgeFailure["exit"]; readonly why: string };
 
 async function whileHeld(
   hold: Hold,
@@ -92,7 +107,7 @@ async function whileHeld(
   while (!over.aborted) {
     const { kind, why } = await mirrorOnce(hold, options, over);
     if (over.aborted) break;
-    if (kind === "fatal") return err({ exit: "conflict", why });
+    if (kind !== "again") return err({ exit: kind, why });
     counts.failures += 1;
     if (why !== lastLogged) say(`${why}. Retrying.`);
     lastLogged = why;
@@ -102,6 +117,30 @@ async function whileHeld(
   return ok(undefined);
 }
 
+function sourceOf({ client, flags = {} }: BridgeOptions) {
+  return { client, flags };
+}
+
+/** The sensitive prefixes to leave out. While they are unknown, nothing is mirrored. */
+function omittedBy(
+  masking: Masking,
+  { prefix }: BridgeOptions,
+): Result<readonly string[], RoundEnd> {
+  try {
+    return ok(masking.omittedUnder(prefix).toSorted());
+  } catch (error) {
+    if (!(error instanceof SensitiveOutput)) throw error;
+    return err(
+      masking.sensitive.ok
+        ? { kind: "usage", why: `${error.message}, which also removes them from the mirror` }
+        : { kind: "again", why: `Not mirroring: ${error.message.replace(/\.$/, "")}` },
+    );
+  }
+}
+
+/** Ends the round if the policies at a watch item are not those that it has started with. */
+type CheckPolicies = (item: Position) => Promise<RoundEnd | undefined>;
+
 /** Watches the store from the mirror's position until an error occurs. */
 async function mirrorOnce(
   hold: Hold,
@@ -109,11 +148,21 @@ async function mirrorOnce(
   over: AbortSignal,
 ): Promise<RoundEnd> {
   const { client, redis, prefix, into, adoptStore } = options;
-  const mirror = new Mirror(redis, hold, { prefix, into });
+  const source = sourceOf(options);
+  const sensitive = omittedBy(await readMasking(source, { signal: over }), options);
+  if (!sensitive.ok) return sensitive.error;
+  const mirror = new Mirror(redis, hold, { prefix, into, sensitive: sensitive.value });
   const claimed = await mirror.claim({ adoptStore });
   if (!claimed.ok) return endOf(claimed.error);
   const round = new AbortController();
   const signal = AbortSignal.any([over, round.signal]);
+  const maskingAt = followMasking(source, { prefix, signal });
+  const check: CheckPolicies = async (item) => {
+    const current = omittedBy(await maskingAt(item), options);
+    if (!current.ok) return current.error;
+    if (isDeepStrictEqual(current.value, sensitive.value)) return undefined;
+    return { kind: "again", why: "The sensitive prefixes changed, so the mirror will be rebuilt" };
+  };
   const progress = new Progress(mirror, options.counts, claimed.value);
   const heartbeats = progress.sendHeartbeats(heartbeatMs, signal).then((end) => {
     round.abort();
@@ -131,7 +180,7 @@ async function mirrorOnce(
     onStatus,
     signal,
   });
-  const end = await follow(watch, mirror, progress);
+  const end = await follow(watch, mirror, progress, check);
   round.abort();
   // A heartbeat that outlived its round could reopen the connection after the bridge has stopped.
   const heartbeatEnd = await heartbeats;
@@ -150,11 +199,15 @@ async function follow(
   watch: ReturnType<KeyholdClient["watch"]>,
   mirror: Mirror,
   progress: Progress,
+  check: CheckPolicies,
 ): Promise<RoundEnd | undefined> {
   for await (const item of watch) {
     if (item.kind === "failed")
       return { kind: "again", why: `The watch failed: ${item.error.detail}` };
     const { revision } = item;
+    // Also without a change of a key: a policy can mask keys that are already in the mirror.
+    const end = await check(item);
+    if (end !== undefined) return end;
     let written: Result<Written | undefined, FencedError> = ok("written");
     if (item.kind === "snapshot") {
       progress.pause();
@@ -183,7 +236,7 @@ function endOf(error: FencedError): RoundEnd {
   // A newer bridge is already writing. The hold will notice soon.
   if (error.code === "stale_fence") return { kind: "again", why: error.detail };
   return {
-    kind: "fatal",
+    kind: "conflict",
     why: `the mirror in Redis was made from another store (${error.seen}): pass --adopt-store to mirror this store instead`,
   };
 }

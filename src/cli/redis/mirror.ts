@@ -8,12 +8,20 @@ import {
 } from "../../../openapi/redis/fenced-redis.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { ok, type Result } from "../../base/result.ts";
+import { isSensitive } from "../../isomorphic/access/sensitive.ts";
+import { isSkippedAsStaged } from "../../isomorphic/changes/reserved-keys.ts";
+import { stagedRoot } from "../../machine/rule-keys.ts";
 
 /** `lost` means that Redis has lost data, through a flush, an eviction, a crash or a failover. */
 export type Written = "written" | "lost";
 
 /** Config keys under `prefix` are stored in Redis with `into` prepended. */
-export type MirrorScope = { readonly prefix: string; readonly into: string };
+export type MirrorScope = {
+  readonly prefix: string;
+  readonly into: string;
+  /** The prefixes whose keys are omitted as sensitive. */
+  readonly sensitive?: readonly string[];
+};
 
 /** The mirror's revision, or null if it must be rebuilt. */
 export type MirrorPosition = { readonly storeId: string; readonly revision: number } | null;
@@ -79,16 +87,17 @@ export class Mirror {
     const claimed = await this.#redis.claim(this.#hold, options);
     if (!claimed.ok) return claimed;
     const read = await this.#run(
-      'return redis.call("HMGET", KEYS[1], "storeId", "revision", "prefix")',
+      'return redis.call("HMGET", KEYS[1], "storeId", "revision", "prefix", "omitted")',
       [this.#names.meta],
     );
     if (!read.ok) return read;
-    const [storeId, revision, prefix] = read.value as readonly (string | null)[];
-    // A mirror of another prefix would permanently lack some keys and keep others.
+    const [storeId, revision, prefix, omitted] = read.value as readonly (string | null)[];
+    // A mirror of another scope would permanently lack some keys and keep others.
     if (
       typeof storeId !== "string" ||
       typeof revision !== "string" ||
-      prefix !== this.#scope.prefix
+      prefix !== this.#scope.prefix ||
+      (omitted ?? "[]") !== this.#omitted()
     )
       return ok(null);
     this.#confirmed = Number(revision);
@@ -104,7 +113,7 @@ export class Mirror {
     entries: readonly ConfigEntry[],
   ): Promise<Result<Written, FencedError>> {
     const { meta, keys, next, changes } = this.#names;
-    const begun = await this.#run(beginScript, [meta, keys, next]);
+    const begun = await this.#run(beginScript, [meta, keys, next], [this.#omitted()]);
     if (!begun.ok) return begun;
     const mirrored = entries.filter(({ key }) => this.#isMirrored(key));
     for (let at = 0; at < mirrored.length; at += pageKeysMax) {
@@ -210,12 +219,18 @@ export class Mirror {
     ];
   }
 
-  /**
-   * Skips a key that collides with one of the mirror's own, because it could overwrite the fencing
-   * token.
-   */
+  /** The prefixes that the mirror lacks, as JSON. */
+  #omitted(): string {
+    const { prefix, sensitive = [] } = this.#scope;
+    const skipsStaged = stagedRoot.startsWith(prefix) && isSkippedAsStaged(stagedRoot, prefix);
+    return JSON.stringify([...(skipsStaged ? [stagedRoot] : []), ...sensitive]);
+  }
+
   #isMirrored(key: string): boolean {
-    return !Object.values(this.#names).includes(this.#scope.into + key);
+    const { prefix, into, sensitive = [] } = this.#scope;
+    if (isSkippedAsStaged(key, prefix) || isSensitive(key, sensitive)) return false;
+    // A key that collides with one of the mirror's own could overwrite the fencing token.
+    return !Object.values(this.#names).includes(into + key);
   }
 }
 
@@ -235,6 +250,7 @@ function bodyOf({
  */
 const beginScript = `
 redis.call("HDEL", KEYS[1], "revision")
+redis.call("HSET", KEYS[1], "omitted", ARGV[1])
 redis.call("SUNIONSTORE", KEYS[2], KEYS[2], KEYS[3])
 redis.call("DEL", KEYS[3])`;
 const pageScript = `

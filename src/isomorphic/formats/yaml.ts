@@ -199,7 +199,7 @@ class Converter {
     if (this.#isUntyped(node) && hashLikeNumber.test(source) && !source.startsWith("0"))
       throw this.#error(
         node,
-        `has ${source}, which may be text or a number,`,
+        "has a value that may be text or a number",
         "Put it in quotes, or write e+ for an exponent",
       );
     if (jsonNumber.test(source)) return numberAsWritten(source);
@@ -227,8 +227,9 @@ class Converter {
       throw this.#error(node, "has a no-break space", "Put the text in quotes to keep it");
   }
 
-  #where({ source, range }: Scalar): string {
-    return `has ${source} in line ${this.#lineAt(range?.[0] ?? 0)}`;
+  /** A number is not quoted, because it may be a PIN. */
+  #where({ source = "", range }: Scalar): string {
+    return `has ${olderBoolean.test(source) ? source : "a number"} in line ${this.#lineAt(range?.[0] ?? 0)}`;
   }
 
   #error(

@@ -17,10 +17,39 @@ type Rules = Result<readonly Rule[], Failure>;
 const kinds: Readonly<Record<string, Parameters<typeof governs>[0]>> = {
   schema: "schema",
   approvalRequired: "approval",
-  sensitive: "masking",
   keptVersionsMax: "retention",
   keptMsMax: "retention",
 };
+
+/**
+ * Says why the keys must not be copied or moved: a value would lose its masking, or a move would
+ * take a key out of approval. A copy leaves the original under approval.
+ */
+export async function lostProtection(
+  client: KeyholdClient,
+  copies: readonly CopiedKey[],
+  { moves }: { readonly moves: boolean },
+): Promise<Result<string | undefined, Failure>> {
+  if (copies.length === 0) return ok(undefined);
+  const read = await client.config.policies.usage();
+  if (!read.ok) return read;
+  const leaving = (rule: "masking" | "approval", prefixes: readonly string[]) => {
+    const isCovered = (key: string) => prefixes.some((prefix) => governs(rule, prefix, key));
+    return copies.filter(({ from, to }) => isCovered(from) && !isCovered(to)).map(({ to }) => to);
+  };
+  const unmasked = leaving("masking", read.value.sensitivePrefixes);
+  const open = moves ? leaving("approval", read.value.protectedPrefixes) : [];
+  const losses = [
+    { keys: unmasked, loss: "would not be masked", flag: "--sensitive" },
+    { keys: open, loss: "would not require approval", flag: "--needs-approval" },
+  ].filter(({ keys }) => keys.length > 0);
+  if (losses.length === 0) return ok(undefined);
+  const what = losses.map(({ keys, loss }) => `${namesText(keys)} ${loss}`).join(", and ");
+  const flags = losses.map(({ flag }) => flag).join(" ");
+  return ok(
+    `Unlike the source, ${what}. First protect the destination with \`keyhold policy update PREFIX ${flags}\`, or leave these keys out`,
+  );
+}
 
 /**
  * Returns a warning for each policy and schema, among those that the caller may see. A rule is not
@@ -77,17 +106,17 @@ function isAsStrict(setting: unknown, rule: Rule): boolean {
 async function policyRules(client: KeyholdClient): Promise<Rules> {
   const read = await client.config.policies.usage(lookup);
   if (!read.ok) return read;
-  const { items, sensitivePrefixes, protectedPrefixes } = read.value;
+  const { items, protectedPrefixes } = read.value;
   return ok([
+    // Masking is never left behind: see `lostProtection`.
     ...items.flatMap(({ prefix, policy }) =>
-      policyDifferences(policy, undefined).map(({ rule, before }) => ({
+      policyDifferences({ ...policy, sensitive: false }, undefined).map(({ rule, before }) => ({
         prefix,
         name: rule,
         setting: before,
       })),
     ),
     // These include the policies that the caller may not read.
-    ...sensitivePrefixes.map((prefix) => ({ prefix, name: "sensitive", setting: true })),
     ...protectedPrefixes.map((prefix) => ({ prefix, name: "approvalRequired", setting: true })),
   ]);
 }

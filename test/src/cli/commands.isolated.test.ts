@@ -345,7 +345,10 @@ test("an argument that would be altered is not written, and its explicit forms a
     ["rollout", "start", "meant/a", "1.10", "--steps", "100"],
   ])
     expect((await keyhold(name, ...args)).status, args.join(" ")).toBe(2);
-  await expect(keyhold("txn", "--put", "meant/a=1.10")).rejects.toThrow("may be text or a number");
+  expect(await keyhold("txn", "--put", "meant/a=1.10")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("may be text or a number"),
+  });
   expect(await valuesUnder("meant/")).toEqual({ "meant/a": { old: 1 } });
 
   await keyhold("put", "meant/a", "1234e56", "--string");

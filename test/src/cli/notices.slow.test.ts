@@ -139,7 +139,7 @@ test("the keys of a hundred leases take twelve lines", () => {
 });
 
 async function setRules(prefix: string): Promise<void> {
-  await unwrap(client.config.policies.set(prefix, { sensitive: true, keptVersionsMax: 3 }));
+  await unwrap(client.config.policies.set(prefix, { keysMax: 9, keptVersionsMax: 3 }));
   await unwrap(client.config.schemas.set(prefix, { type: "number" }));
 }
 
@@ -160,7 +160,7 @@ test.each([
   const { status, stderr } = await run(command.replaceAll("P/", folder).replace("FILE", file));
   expect(status, stderr).toBe(0);
   expect(stderr).toContain(
-    `policy for ${folder}a/db/ (sensitive, keptVersionsMax) does not apply to ${folder}b/`,
+    `policy for ${folder}a/db/ (keysMax, keptVersionsMax) does not apply to ${folder}b/`,
   );
   expect(stderr).toContain(`schema for ${folder}a/db/ does not apply to ${folder}b/`);
 });
@@ -178,16 +178,18 @@ test.each(["", "P/"])("a reader of %j is warned only while the rules differ", as
   expect(await move("b/")).toMatchObject({ status: 0, stderr: "" });
 });
 
-test("a user who may see no rule still moves a key, and learns that it was masked", async () => {
+test("a user who may see no rule moves a key, unless it would lose its masking", async () => {
   await put("hidden/k", 1);
   await setRules("hidden/");
   const verbs = ["read", "write", "delete"];
   const token = await api.principal(
     ["hidden/k", "open/k"].map((exact) => ({ kind: "config", verbs, exact })),
   );
+  expect(await run("mv hidden/k open/ --dry-run", token)).toMatchObject({ status: 0, stderr: "" });
+  await unwrap(client.config.policies.update("hidden/", { sensitive: true }));
   expect(await run("mv hidden/k open/", token)).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining("hidden/ (sensitive)"),
+    status: 2,
+    stderr: expect.stringContaining("open/k would not be masked"),
   });
 });
 

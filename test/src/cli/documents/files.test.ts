@@ -52,8 +52,8 @@ describe("a value on the command line", () => {
   });
 
   test.each([
-    ["1234e56", `Write '"1234e56"' for the text, or 1234e+56 for the number`],
-    ["3.10", `Write '"3.10"' for the text, or 3.1 for the number`],
+    ["1234e56", "or the number with e+ for its exponent"],
+    ["3.10", "or the number without its last zero"],
     ["K\uFFFDln", "is not UTF-8"],
   ])("%s is rejected", (text, cause) => {
     expect(typedArgument(text).error).toContain(cause);

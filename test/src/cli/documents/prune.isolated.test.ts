@@ -69,7 +69,10 @@ function planExport(body, flags) {
   const client = {
     cluster: { storeId: async () => ok("s") },
     identity: { whoami: async () => ok({ principal: null, grants: [] }) },
-    config: { list: async () => ok({ items, cursor: null, revision: 5 }) },
+    config: {
+      list: async () => ok({ items, cursor: null, revision: 5 }),
+      policies: { usage: async () => ok({ sensitivePrefixes: [] }) },
+    },
   };
   return planFile(client, path, { prefix: "", ...flags });
 }

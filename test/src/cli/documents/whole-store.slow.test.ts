@@ -77,7 +77,7 @@ test("every lasting key comes back, and no change request does", async () => {
   await unwrap(config.rollouts.start("flag", "new", { steps: [{ percent: 99 }] }));
   const request = await unwrap(config.requests.propose([{ key: "prod/100", value: 7 }]));
 
-  const { stdout: file, stderr } = await own.run("export");
+  const { stdout: file, stderr } = await own.run("export", "--reveal");
   expect(stderr).toContain("running rollout of flag");
   const skipping = { status: 0, stderr: expect.stringContaining("Skipped 1 key of change") };
   expect(await empty.write("import", file)).toMatchObject(skipping);

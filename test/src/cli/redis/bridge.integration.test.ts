@@ -203,6 +203,24 @@ function exercise(open: () => Promise<Opened>): void {
     expect(logged.join()).toContain("will be rebuilt");
   });
 
+  test("writes no change while it cannot read the policies, and then catches up", async () => {
+    let isDown = false;
+    const { policies } = client.config;
+    const failure = { ok: false, error: { code: "rate_limited", detail: "Wait." } };
+    const usage = async (options) => (isDown ? failure : policies.usage(options));
+    await client.config.put(`${prefixId}/a`, 1);
+    const { logged } = start({
+      client: { ...client, config: { ...client.config, policies: { ...policies, usage } } },
+    });
+    await shows("a", "1");
+    isDown = true;
+    await client.config.put(`${prefixId}/a`, 2);
+    await until("the bridge says why", () => logged.join().includes("reading the policies failed"));
+    await shows("a", "1");
+    isDown = false;
+    await shows("a", "2");
+  });
+
   test("rebuilds the mirror for another prefix", async () => {
     await client.config.put(`${prefixId}/in/a`, 1);
     await client.config.put(`${prefixId}/out/b`, 1);

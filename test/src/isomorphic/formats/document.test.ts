@@ -133,7 +133,12 @@ test.each([
 
 test.each([
   ["a.yml", "a: off", { a: "off" }, ["off in line 1, which was read as text. Write true or false"]],
-  ["a.yml", "a: [1_000, 0b11]", { a: ["1_000", "0b11"] }, ["1_000 in line 1", "0b11 in line 1"]],
+  [
+    "a.yml",
+    "a: [1_000, 0b11]",
+    { a: ["1_000", "0b11"] },
+    ["a number in line 1", "a number in line 1"],
+  ],
   ["a.yml", "on: 'off'\nb: !!str no\nc: nope", { on: "off", b: "no", c: "nope" }, []],
   ["a.ini", "a = 1\n\n  2\n; c\n  3\n\nb = 4\n  5", { a: "1\n\n2\n3", b: "4\n5" }, []],
   [
@@ -209,7 +214,7 @@ test.each([
   [".env", 'A="x\\"y"', "A quote cannot be escaped"],
   [".env", "A=1\nPASSWORD=abc#123", "# in the value of PASSWORD in line 2"],
   [".env", "COLOR=#fff", "# in the value of COLOR"],
-  ["a.yml", "a: {sha: 1234e56}", "1234e56, which may be text or a number"],
+  ["a.yml", "a: {sha: 1234e56}", "may be text or a number in line 1"],
   ["a.yml", "db:\n\u00a0\u00a0host: a", "no-break space in line 2"],
   ["a.yml", "db:\n  host:\u00a0a", "no-break space in line 2"],
   ["a.properties", "a\u00a0= 1", "no-break space"],
