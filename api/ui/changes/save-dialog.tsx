@@ -2,7 +2,10 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { ChangeRecord, ConfigItem } from "../../../openapi/client/index.ts";
 import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
-import { rulesLeftBehind } from "../../../src/isomorphic/notices/rules-left-behind.ts";
+import {
+  lostProtection,
+  rulesLeftBehind,
+} from "../../../src/isomorphic/notices/rules-left-behind.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
 import { schemaRoot } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
@@ -71,7 +74,7 @@ export function SaveDialog(props: {
   const pending = usePending(isSkipping ? changes.map(({ key }) => key) : [], failures);
   const included = changes.filter((change) => !pending.some(({ key }) => key === change.key));
   const conflicts = included.filter((change) => newer?.has(change));
-  const leftBehind = useRulesLeftBehind(included, copy);
+  const { leftBehind, blocker } = useCopyChecks(included, copy);
   useUnsaved(comment !== initialComment);
   useEffect(() => {
     // The button that the user pressed is now disabled or gone.
@@ -121,7 +124,7 @@ export function SaveDialog(props: {
     else onDone(progress.outcomes.size > 1 ? "mixed" : outcome);
   };
   const isOverride = route.override !== undefined;
-  const denial = isChangeRequest ? route.denial : undefined;
+  const denial = blocker ?? (isChangeRequest ? route.denial : undefined);
   return (
     <Confirm
       title={
@@ -227,12 +230,19 @@ export function SaveDialog(props: {
   );
 }
 
-function useRulesLeftBehind(changes: readonly Change[], copy: Copy | undefined): readonly string[] {
+/** `blocker` says why the copy cannot be saved, also while that is still being checked. */
+function useCopyChecks(changes: readonly Change[], copy: Copy | undefined) {
   const copies = changes.flatMap(({ key, after }) =>
     copy && after ? { from: copy.source + key.slice(copy.target.length), to: key } : [],
   );
   const options = { mayListSchemas: mayRead("config", schemaRoot) };
-  return useResponse(() => rulesLeftBehind(client, copies, options), JSON.stringify(copies)) ?? [];
+  const subject = JSON.stringify(copies);
+  const leftBehind = useResponse(() => rulesLeftBehind(client, copies, options), subject) ?? [];
+  const lost = useResponse(() => lostProtection(client, copies, { moves: false }), subject);
+  if (copies.length === 0) return { leftBehind, blocker: undefined };
+  if (lost === undefined) return { leftBehind, blocker: "Checking the destination's policies…" };
+  if (!lost.ok) return { leftBehind, blocker: `Reading the policies failed (${lost.error.code}).` };
+  return { leftBehind, blocker: lost.value && `${lost.value}.` };
 }
 
 /**

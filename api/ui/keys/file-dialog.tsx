@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { withMovedReferences } from "../../../openapi/client/config/references.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
+import { isSensitive } from "../../../src/isomorphic/access/sensitive.ts";
 import { planOf } from "../../../src/isomorphic/changes/plan.ts";
 import {
   isSkippedAsStaged,
@@ -18,6 +19,7 @@ import {
 import { importWarnings, revisionedExport } from "../../../src/isomorphic/formats/export.ts";
 import { fileBytesMax, type Typed } from "../../../src/isomorphic/formats/reading.ts";
 import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
+import { namesText } from "../../../src/isomorphic/notices/common.ts";
 import { policyScope } from "../../../src/machine/rule-keys.ts";
 import {
   type Change,
@@ -112,8 +114,12 @@ export function ImportDialog({ prefix, onClose }: Props) {
   );
 }
 
+const sensitiveChoices = ["Omit", "Include"] as const;
+type SensitiveChoice = (typeof sensitiveChoices)[number];
+
 export function ExportDialog({ prefix, onClose }: Props) {
   const [format, setFormat] = useState<"yaml" | "json">("yaml");
+  const [choice, setChoice] = useState<SensitiveChoice>();
   const [result, setResult] = useState<Awaited<ReturnType<typeof download>>>();
   return (
     <Confirm
@@ -121,7 +127,7 @@ export function ExportDialog({ prefix, onClose }: Props) {
       action="Download"
       dismissal="Close"
       tone="primary"
-      onConfirm={() => download(prefix, format).then(setResult)}
+      onConfirm={() => download(prefix, format, choice).then(setResult)}
       onCancel={() => onClose()}
     >
       <p class="soft">
@@ -134,6 +140,19 @@ export function ExportDialog({ prefix, onClose }: Props) {
         >
           <option>YAML</option>
           <option>JSON</option>
+        </select>
+      </label>
+      <label class="field">
+        Sensitive values
+        <select
+          onChange={(event) =>
+            setChoice(sensitiveChoices.find((one) => one === event.currentTarget.value))
+          }
+        >
+          <option>Stop if there are any</option>
+          {sensitiveChoices.map((one) => (
+            <option key={one}>{one}</option>
+          ))}
         </select>
       </label>
       <p class="note" role="status">
@@ -244,6 +263,7 @@ function contentOf({ value, contentType }: Typed, before: ConfigItem | undefined
 export async function download(
   prefix: string,
   format: "yaml" | "json",
+  choice?: SensitiveChoice,
 ): Promise<Result<string, string>> {
   const [storeId, read] = await Promise.all([client.cluster.storeId(), readPrefix(prefix)]);
   if (!storeId.ok) return err(`Cannot read the store id: ${storeId.error.detail}`);
@@ -251,11 +271,21 @@ export async function download(
   const { items, revision } = read.value;
   if (items.length === 0 && prefix !== "") return err(`There are no keys under ${prefix}.`);
   // A key on a lease belongs to the process that renews the lease.
-  const lasting = items.filter(({ leaseId }) => leaseId === null);
+  const unleased = items.filter(({ leaseId }) => leaseId === null);
+  const policies = choice === "Include" ? undefined : await client.config.policies.usage();
+  if (policies?.ok === false) return err(`Cannot read the policies: ${policies.error.detail}`);
+  const isOmitted = (key: string) => isSensitive(key, policies?.value.sensitivePrefixes ?? []);
+  const omitted = unleased.map(({ key }) => key).filter(isOmitted);
+  if (omitted.length > 0 && choice === undefined)
+    return err(
+      `The export would have the sensitive value of ${namesText(omitted)}. Choose Omit or Include.`,
+    );
+  const lasting = unleased.filter(({ key }) => !isOmitted(key));
   const text = revisionedExport({ storeId: storeId.value, revision, prefix }, lasting, format);
   const warnings = importWarnings(lasting, new Blob([text]).size).map((one) => ` Warning: ${one}`);
   saveFile(`${prefix.replace(/[^\w]+/g, "-").replace(/^-|-$/g, "") || "keyhold"}.${format}`, text);
-  const skipped = items.length - lasting.length;
+  if (omitted.length > 0) warnings.unshift(` Omitted as sensitive: ${namesText(omitted)}.`);
+  const skipped = items.length - unleased.length;
   return ok(
     `Exported ${counted(lasting.length, "key")}${skipped === 0 ? "" : `, and skipped ${count(skipped)} attached to a lease`}.${warnings.join("")}`,
   );

@@ -79,7 +79,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
 
   test("names the rules that a copy or an imported export leaves behind", async () => {
     await site.put("team/qa/k", "1");
-    await site.put("_policies/team/qa/", '{"sensitive":true}');
+    await site.put("_policies/team/qa/", '{"keysMax":9}');
     await site.put("_schemas/team/qa/", '{"type":"number"}');
     const token = await site.api.principal([
       { kind: "config", verbs: ["read", "write"], prefix: "team/" },
@@ -87,7 +87,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const page = await site.openWith(token, "compare/?source=team/qa/&target=team/b/");
     await button(page, "Select all but deletions").click();
     await button(page, "Copy 1 selected").click();
-    await see(page, "The policy for team/qa/ (sensitive) does not apply to team/b/k");
+    await see(page, "The policy for team/qa/ (keysMax) does not apply to team/b/k");
     await see(page, "The schema for team/qa/ does not apply to team/b/k");
     await confirm(page, "Save");
     await page.getByRole("dialog").waitFor({ state: "detached" });
@@ -101,6 +101,36 @@ describe.skipIf(!hasBrowser)("the console", () => {
       .setInputFiles({ name: "qa.yaml", mimeType: "text/plain", buffer });
     await confirm(page, "Preview");
     await see(page, "The schema for team/qa/ does not apply to team/c/k");
+  });
+
+  test("neither copies nor exports a sensitive value by default", async () => {
+    await site.put("_policies/safe/qa/k", '{"sensitive":true}');
+    await site.put("safe/qa/k", '"hush"');
+    await site.put("safe/qa/open", '"visible"');
+    const page = await site.open("ann", "compare/?source=safe/qa/&target=safe/b/");
+    await button(page, "Select all but deletions").click();
+    await button(page, "Copy 2 selected").click();
+    await see(page, "safe/b/k would not be masked");
+    const dialog = page.getByRole("dialog");
+    expect(await dialog.getByRole("button", { name: "Save" }).isDisabled()).toBe(true);
+    await confirm(page, "Cancel");
+
+    await visit(page, "config/safe/qa/");
+    await button(page, "Export").click();
+    await confirm(page, "Download");
+    await see(page, "The export would have the sensitive value of safe/qa/k");
+    for (const choice of ["Omit", "Include"]) {
+      await page.getByLabel("Sensitive values").selectOption(choice);
+      const [download] = await Promise.all([
+        page.waitForEvent("download"),
+        confirm(page, "Download"),
+      ]);
+      const text = readFileSync(await download.path(), "utf8");
+      expect([text.includes("visible"), text.includes("hush")]).toEqual([
+        true,
+        choice === "Include",
+      ]);
+    }
   });
 
   test("lists, exports, shows, edits and copies deeply nested values", async () => {
