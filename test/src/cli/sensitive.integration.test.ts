@@ -102,6 +102,8 @@ const lines: Readonly<Record<string, Outcome>> = {
   "compact 1": 0,
   "role ls": 0,
   "role set extra read:config:P/*": 0,
+  "role grant ann read:lock:P/*": 0,
+  "role revoke nobody read:lock:P/*": 3,
   "role rm nobody": 3,
   "principal ls": 0,
   "principal set extra": 0,
