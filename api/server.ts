@@ -15,7 +15,7 @@ import {
 import type { AppResponse } from "./http/native-classes.ts";
 import { ConnectionLimiter } from "./limits/connection-limiter.ts";
 import { createMetrics, type Metrics } from "./metrics/registry.ts";
-import { jobMetrics } from "./operations/job-health.ts";
+import { addJobMetrics } from "./operations/job-health.ts";
 import { acceptUpgrades } from "./watch/upgrades.ts";
 import { createWatchGateway } from "./watch/watch-gateway.ts";
 
@@ -65,7 +65,7 @@ export async function createApiServer(options: ApiServerOptions): Promise<ApiSer
   const excess = new ExcessConnections({ responder, readThrottle, isReady });
   const server = createHttpServer(api, readThrottle, limiter, excess);
   addGauges(readThrottle, context);
-  for (const source of jobMetrics(context)) metrics.add(source);
+  addJobMetrics(metrics, context);
   const gateway = createWatchGateway(context);
   const checkHead = (request: IncomingMessage) =>
     excess.problemOf(request.socket) ?? api.checkHead(request);

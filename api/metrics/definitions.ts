@@ -3,7 +3,7 @@
 
 /**
  * A counter's name ends in `_total`. `labels` must have few values: never a key, a lock name or a
- * principal.
+ * principal. Only jobs are named, because their number is limited.
  */
 export type MetricSpec = {
   readonly type: "gauge" | "counter" | "histogram";
@@ -108,6 +108,15 @@ export const metricGroups = {
       "health",
     ),
     keyhold_jobs_paused: gauge("Scheduled jobs that are paused; only the leader reports them"),
+    keyhold_job_health: gauge(
+      "Always 1; the labels are a job's name and its health. Only the leader reports it, for the jobs whose locks the token may read",
+      "job_name",
+      "health",
+    ),
+    keyhold_job_last_success_timestamp_seconds: gauge(
+      "When a job's last successful run ended, as a Unix time; absent before the first. Only the leader reports it, for the jobs whose locks the token may read",
+      "job_name",
+    ),
   },
   Watches: {
     keyhold_watches: gauge("Open watches, including one for the lock notices of all sockets"),

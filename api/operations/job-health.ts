@@ -1,16 +1,16 @@
 import { type JobView, jobHealths, thisNode } from "../../src/service/service.ts";
 import type { RouteContext } from "../http/context.ts";
-import type { MetricSource } from "../metrics/registry.ts";
+import type { Metrics, NameFilter } from "../metrics/registry.ts";
 import { timeLeft } from "./handler.ts";
 
 /** An overloaded node leaves the metrics out, instead of delaying the whole scrape. */
 const timeoutMs = 2_000;
 
-type Summary = { readonly health: JobView["health"]; readonly isPaused: boolean };
+type Summary = Pick<JobView, "name" | "health" | "succeededAtMs"> & { readonly isPaused: boolean };
 
 /** A pause is no value of `health`, because the alerts fire for every value but `ok`. */
-export function jobMetrics(context: RouteContext): readonly MetricSource[] {
-  // A scrape starts all its readings at once, so both metrics come from one pass.
+export function addJobMetrics(metrics: Metrics, context: RouteContext): void {
+  // A scrape starts all its readings at once, so all these metrics come from one pass.
   let reading: Promise<readonly Summary[] | undefined> | undefined;
   const read = () => (reading ??= summarize(context).finally(() => (reading = undefined)));
   const byHealth = async () => {
@@ -22,10 +22,29 @@ export function jobMetrics(context: RouteContext): readonly MetricSource[] {
     }));
   };
   const paused = async () => (await read())?.filter(({ isPaused }) => isPaused).length ?? [];
-  return [
-    { name: "keyhold_jobs", value: byHealth },
-    { name: "keyhold_jobs_paused", value: paused },
-  ];
+  metrics.add({ name: "keyhold_jobs", value: byHealth });
+  metrics.add({ name: "keyhold_jobs_paused", value: paused });
+
+  // The label is not `job`, which Prometheus sets to the name of the scrape.
+  const shown = async (isShown: NameFilter) =>
+    (await read())?.filter(({ name }) => isShown(name)) ?? [];
+  metrics.addNamed({
+    name: "keyhold_job_health",
+    value: async (isShown) =>
+      (await shown(isShown)).map(({ name, health }) => ({
+        labels: { job_name: name, health },
+        value: 1,
+      })),
+  });
+  metrics.addNamed({
+    name: "keyhold_job_last_success_timestamp_seconds",
+    value: async (isShown) =>
+      (await shown(isShown)).flatMap(({ name, succeededAtMs }) =>
+        succeededAtMs === null
+          ? []
+          : [{ labels: { job_name: name }, value: succeededAtMs / 1_000 }],
+      ),
+  });
 }
 
 /** Only the leader reports jobs. To a follower that is cut off, every job soon looks overdue. */
@@ -43,8 +62,8 @@ async function summarize(context: RouteContext): Promise<readonly Summary[] | un
   do {
     const page = await pageAfter(after);
     if (!page.ok) return undefined;
-    for (const { health, paused } of page.value.items)
-      jobs.push({ health, isPaused: paused !== undefined });
+    for (const { name, health, succeededAtMs, paused } of page.value.items)
+      jobs.push({ name, health, succeededAtMs, isPaused: paused !== undefined });
     after = page.value.next;
   } while (after !== null);
   return jobs;

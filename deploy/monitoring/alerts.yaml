@@ -351,17 +351,30 @@ groups:
           summary: 'The nodes of cluster {{ $labels.cluster_id }} have different master keys, so some cannot write backups.'
           runbook: docs/operations/encryption.md#members-have-different-keys
 
+      # One alert for each job, with the label job_name. The second half covers the jobs that the scrape does not name,
+      # because its token lacks read:lock.
       - alert: KeyholdJobUnhealthy
         expr: |
-          max by (namespace, cluster_id, health) (
-            keyhold_jobs{health!="ok"}
+          max by (namespace, cluster_id, job_name, health) (
+            (
+              keyhold_job_health{health!="ok"}
+              or (
+                keyhold_jobs{health!="ok"} > 0
+                unless on (namespace, job, instance, health)
+                  keyhold_jobs <= on (namespace, job, instance, health)
+                    count by (namespace, job, instance, health) (keyhold_job_health)
+              )
+            )
             * on (namespace, job, instance) group_left (cluster_id, node_id) keyhold_node_info
-          ) > 0
+          )
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: 'Cluster {{ $labels.cluster_id }} has {{ $value }} scheduled jobs that are {{ $labels.health }}.'
+          summary: >-
+            {{ if $labels.job_name }}The job {{ $labels.job_name }} of cluster {{ $labels.cluster_id }} is {{ $labels.health }}.
+            {{- else }}Cluster {{ $labels.cluster_id }} has {{ $value }} scheduled jobs that are {{ $labels.health }}.
+            To name them, grant read:lock to the token of Prometheus.{{ end }}
           runbook: docs/operations/troubleshooting.md#a-job-is-unhealthy
 
       - alert: KeyholdValueRejected

@@ -44,6 +44,7 @@ Some operations require more, depending on what they name:
   \`read:lease\` to see it, and \`manage:lease\` to use it.
 - The list of clients shows a watch only for the keys on which the caller has \`read:config\`. Addresses, principals, token IDs and
   clients without such a watch need \`read:identity\`.
+- The metrics name a job only if the caller has \`read:lock\` on it.
 - A rollback of a prefix also needs \`write:config\` or \`delete:config\` on each key that it changes.
 - A purge under a retention policy also needs \`write:config\` on that policy.
 - A write that is guarded by a lock also needs \`read:lock\`, and a watch needs \`read\` on each kind that it follows

@@ -67,6 +67,8 @@ const healthy = {
   keyhold_tokens_expiring: constant(0),
   'keyhold_jobs{health="ok"}': constant(5),
   'keyhold_jobs{health="failing"}': "0+0x20 1 1 1 0+0x36",
+  'keyhold_job_health{job_name="report",health="ok"}': "1+0x20 stale _ _ 1+0x36",
+  'keyhold_job_health{job_name="report",health="failing"}': "_x21 1 1 1 stale",
   keyhold_clients_rejecting: "0+0x20 1 1 1 0+0x36",
   keyhold_backup_interval_seconds: constant(60),
   keyhold_backup_last_success_timestamp_seconds: "-120+60x130",
@@ -285,6 +287,53 @@ describe.skipIf(lacks("promtool"))("promtool", () => {
     const nodes = { "a 1": "1 1", "b 1": "_ _ _ _ _ 1 1" };
     expectOverDays(nodes, { 1: "1 1 0 0 0 1 1 0+0x9" }, { "4d": before, "6d": [], "9d": after });
   });
+
+  const counted = (count: number) =>
+    `Cluster a has ${count} scheduled jobs that are failing. To name them, grant read:lock to the token of Prometheus.`;
+
+  test.each([
+    ["all", ["billing/x", "shop/y"], []],
+    ["one", ["billing/x"], [counted(2)]],
+    ["none", [], [counted(2)]],
+  ])(
+    "two failing jobs fire across a change of leader, if the scrape names %s",
+    (_, names, others) => {
+      const leading = (node: string, of: (value: number) => string) =>
+        seriesOf("a", node, {
+          'keyhold_jobs{health="failing"}': of(2),
+          ...Object.fromEntries(
+            names.map((name) => [`keyhold_job_health{job_name="${name}",health="failing"}`, of(1)]),
+          ),
+        });
+      const alertOf = (summary: string, labels = {}) => ({
+        exp_labels: {
+          namespace: "a",
+          cluster_id: "a",
+          health: "failing",
+          severity: "warning",
+          ...labels,
+        },
+        exp_annotations: {
+          summary,
+          runbook: "docs/operations/troubleshooting.md#a-job-is-unhealthy",
+        },
+      });
+      const exp_alerts = [
+        ...names.map((name) =>
+          alertOf(`The job ${name} of cluster a is failing.`, { job_name: name }),
+        ),
+        ...others.map((summary) => alertOf(summary)),
+      ];
+      expectPass({
+        interval: "1m",
+        input_series: [
+          ...leading("n1", (value) => `${value}+0x7 stale`),
+          ...leading("n2", (value) => `_x8 ${value}+0x9`),
+        ],
+        alert_rule_test: [{ eval_time: "10m", alertname: "KeyholdJobUnhealthy", exp_alerts }],
+      });
+    },
+  );
 
   test("accepts the rules", () => promtool("check", "rules", "--lint-fatal", rulesFile));
 

@@ -68,6 +68,9 @@ test.skipIf(lacks("prometheus"))(
     const client = createClient({ endpoints: cluster.urls });
     onTestFinished(() => client.close());
     const { clusterId } = (await client.cluster.status()).value;
+    const job = 'a "b" \\n {c}, é';
+    await client.jobs.run(job, { tick: 1, rerun: false }, () => {});
+    await client.jobs.run(job, { tick: 2, rerun: false }, () => ({ ok: false }));
     const query = async (expr: string) => {
       const text = expr.replaceAll("$cluster", clusterId).replaceAll("$__rate_interval", "1m");
       const { result } = await prometheus.get("query", { query: text });
@@ -107,6 +110,11 @@ test.skipIf(lacks("prometheus"))(
     await expect.poll(() => valuesOf("Connected peers")).toEqual([2, 2, 2]);
     await expect.poll(() => valuesOf("Keys")).toEqual([1]);
     await expect.poll(() => valuesOf("Members not scraped")).toEqual([0]);
+    const alerts = async () =>
+      (await prometheus.get("alerts")).alerts
+        .filter(({ labels }) => labels.alertname === "KeyholdJobUnhealthy")
+        .map(({ annotations }) => annotations.summary);
+    await expect.poll(alerts).toEqual([`The job ${job} of cluster ${clusterId} is failing.`]);
     const [, metric, label] =
       /^label_values\((\w+), (\w+)\)$/.exec(dashboard.templating.list[1].query) ?? [];
     await expect

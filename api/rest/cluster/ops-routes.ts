@@ -1,12 +1,13 @@
 import { err, ok } from "../../../src/base/result.ts";
-import type { ReadinessCheck } from "../../../src/service/service.ts";
+import { covers, type ReadinessCheck } from "../../../src/service/service.ts";
 import { notReady } from "../../contract/problem.ts";
 import type { Diagnostics, RouteContext } from "../../http/context.ts";
 import { jsonHeaders } from "../../http/responder.ts";
+import type { FlowControl } from "../../limits/flow-control.ts";
 import { fail, json } from "../../operations/handler.ts";
 import type { Router } from "../router.ts";
 
-type Context = RouteContext & Pick<Diagnostics, "metrics">;
+type Context = RouteContext & Pick<Diagnostics, "metrics"> & Pick<FlowControl, "bodyWriter">;
 
 export type OpsInfo = {
   /** The parsed OpenAPI spec. */
@@ -48,7 +49,14 @@ export function bindOpsRoutes(router: Router, context: Context, info: OpsInfo): 
     async ({ caller }) => {
       const allowed = context.service.statusFor({ caller });
       if (!allowed.ok) return fail(allowed.error, context);
-      const { contentType, text } = await context.metrics.render();
+      const granted = context.service.permissionsOf(caller);
+      if (!granted.ok) return fail(granted.error, context);
+      // The series of single jobs can take megabytes, and a scrape never waits for the send budget.
+      const { contentType, text } = await context.metrics.render(
+        (name) =>
+          context.bodyWriter.hasRoomForLarge(true) &&
+          covers(granted.value, { kind: "lock", verb: "read", exact: name }),
+      );
       return ok({ status: 200, headers: ["Content-Type", contentType], body: text });
     },
     immediate,

@@ -119,7 +119,8 @@ monitoring:
   # For the Prometheus Operator.
   serviceMonitor:
     enabled: false
-    # A Secret whose key `token` has the permission read:cluster. Default: NAME-metrics-token, which you create.
+    # A Secret whose key `token` has read:cluster, and read:lock so that alerts name their jobs.
+    # Default: NAME-metrics-token, which you create.
     existingSecret: ""
     interval: 30s
     labels: {}
