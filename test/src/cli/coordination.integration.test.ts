@@ -82,7 +82,7 @@ test.each([
   "lock run heir",
   "elect run heir",
   "group join heirs h1",
-  "job once heir --tick 1",
+  "job once heir --rerun --tick 1",
   "env heir/",
 ])("the program of `%s` uses the cluster that a flag has chosen", async (line) => {
   await outputOf("put heir/NAME chosen");

@@ -37,7 +37,7 @@ test("every command that an outage ends names the last failure, and an ordinary 
   writeFileSync(join(cwd, "down"), "");
 
   const late = {
-    job: start("job once nightly --tick 1 --timeout 1m -- true"),
+    job: start("job once nightly --rerun --tick 1 --timeout 1m -- true"),
     render: start("render template --timeout 1m"),
     snapshot: start("snapshot save copy"),
     env: start("env app/ --timeout 2s -- true"),

@@ -148,10 +148,14 @@ describe("on a cluster", () => {
     await unwrap(client.config.put("app/挨拶", "こんにちは"));
     await unwrap(client.config.put("app/theme", "dark\n\u001b[31m", { contentType: "text/plain" }));
     await unwrap(client.locks.acquire("reports/nightly", { ttlMs: 600_000, owner: comment }));
-    await keyhold(["job", "once", "ledger", "--tick", "1", "--", "false"], { env });
-    await keyhold(["job", "once", "purge", "--tick", "2026-01-05", "--", "false"], { env });
+    await keyhold(["job", "once", "ledger", "--rerun", "--tick", "1", "--", "false"], { env });
+    await keyhold(["job", "once", "purge", "--rerun", "--tick", "2026-01-05", "--", "false"], {
+      env,
+    });
     await unwrap(client.jobs.retry("purge"));
-    await keyhold(["job", "once", "purge", "--tick", "2026-01-05", "--", "true"], { env });
+    await keyhold(["job", "once", "purge", "--rerun", "--tick", "2026-01-05", "--", "true"], {
+      env,
+    });
     await unwrap(client.jobs.pause("purge", { reason: comment }));
     await keyhold(["request", "propose", `${key}-in-austria`, "1", `${key}-in-spain`, "2"], {
       env,
@@ -195,7 +199,10 @@ describe("on a cluster", () => {
     ],
     ["job show purge", /^Paused: {7}by admin at .*\n {14}\S.* sale$/m],
     ["audit --action jobRetried", /purge {2}(details: )?2026-01-05T00:00:00Z/],
-    ["job once purge --tick 2026-02-01 -- false", /purge is skipped, because the job\s+was paused/],
+    [
+      "job once purge --rerun --tick 2026-02-01 -- false",
+      /purge is skipped, because the job\s+was paused/,
+    ],
     ["doctor", /^warning {2}the job ledger is failing\n {9}Action: .*\n {9}\S/m],
   ] as const)("%s fits 80 columns", async ([command, shown], context) => {
     const screen = await run(context, `keyhold ${command}`);
@@ -363,11 +370,11 @@ describe("on a cluster", () => {
   test.for([
     ["get app/theme", /^dark\n\\u001b\[31m\nprompt$/],
     ["snapshot save -", /standard output is a terminal/],
-    ["job once twice --tick 1 -- true", /Skipped twice/],
+    ["job once twice --rerun --tick 1 -- true", /Skipped twice/],
     ["job retry retried --wait 1ms", /Waiting for a scheduler/],
   ] as const)("%s says more on a terminal than in a pipe", async ([command, shown], context) => {
     if (command.includes("retried"))
-      await keyhold(["job", "once", "retried", "--tick", "1", "--", "false"], { env });
+      await keyhold(["job", "once", "retried", "--rerun", "--tick", "1", "--", "false"], { env });
     await keyhold(command.split(" "), { env });
     const { stdout, stderr } = await keyhold(command.split(" "), { env });
     expect(`${stdout}${stderr}prompt`).not.toMatch(shown);
