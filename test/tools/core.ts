@@ -62,7 +62,9 @@ export const coreModules: readonly Module[] = [
       "commands/history-commands.ts",
       "commands/job-commands.ts",
       "commands/job-controls.ts",
+      "commands/job-holds.ts",
       "commands/job-rows.ts",
+      "commands/job-version-14.ts",
       "commands/range-delete.ts",
       "commands/rollout-commands.ts",
       "commands/transaction.ts",
@@ -158,7 +160,7 @@ export const coreModules: readonly Module[] = [
     tests: [
       "test/openapi/client/{job*,own-stops,run-recorder,shared-connection}.*test.ts",
       "test/src/server/test-cluster.slow.test.ts",
-      "test/simulation/programs/{deadlines,endings,one-shot-jobs,shutdown}.*test.ts",
+      "test/simulation/programs/{deadlines,endings,job-progress,one-shot-jobs,shutdown}.*test.ts",
     ],
   },
   {

@@ -40,27 +40,17 @@ export async function runOnce<Value>(
   const runner = new JobRunner(parts, { name, options, timetable, job });
 
   const lateMs = timetable === undefined ? 0 : nowMs - tick;
-  const isOffSchedule = timetable !== undefined && !timetable.isPeriodic && lateMs > slowStartMs;
+  const offSchedule =
+    timetable !== undefined && !timetable.isPeriodic && lateMs > slowStartMs
+      ? runner.error("tick_taken", tick, offScheduleText(timetable, nowMs))
+      : undefined;
 
   const { controller, unlink } = linkedController([transport.closed, options.signal]);
   const follower = new JobFollower(transport, name);
   const halt = controller.signal;
   try {
-    const result = await settleTick({
-      transport,
-      name,
-      options,
-      runner,
-      follower,
-      halt,
-      tick,
-      lateMs,
-    });
-    if (!isOffSchedule || !result.ok || result.value.ran) return result;
-    // A run that had not ended when this call began is no sign of a wrong schedule.
-    const { endedAt = null } = result.value.run ?? {};
-    if (endedAt === null || Date.parse(endedAt) > nowMs) return result;
-    return err(runner.error("tick_taken", tick, offSchedule(timetable, nowMs)));
+    const call = { transport, name, options, runner, follower, halt };
+    return await settleTick({ ...call, tick, lateMs, offSchedule });
   } finally {
     follower.close();
     unlink();
@@ -76,6 +66,8 @@ type OneShot<Value> = {
   readonly halt: AbortSignal;
   readonly tick: number;
   readonly lateMs: number;
+  /** The error if the call is so late that its tick should not be done yet. */
+  readonly offSchedule: JobError | undefined;
 };
 
 /** Runs the tick, or finds out how another host's run of it goes. */
@@ -96,6 +88,9 @@ async function settleTick<Value>(
   const tried = new Set([tick]);
   /** The error of this call's last attempt, while it waits for the next. */
   let lastFailure: JobError | undefined;
+  /** The last run of this tick that was seen to have failed. */
+  let endedFence: number | undefined;
+  let { offSchedule } = call;
   /** While this run lasts, another start would only cost a write and get the same outcome. */
   let awaited: { readonly fence: number; readonly outcome: TickOutcome<Value> } | undefined;
 
@@ -151,6 +146,7 @@ async function settleTick<Value>(
       const isRetried = !result.ok && options.retry && result.error.retryInMs !== undefined;
       if (!isRetried || halt.aborted) return result;
       lastFailure = result.error;
+      offSchedule = undefined;
       warn?.(logTextOf(lastFailure));
       continue;
     }
@@ -177,12 +173,15 @@ async function settleTick<Value>(
       const failure = run === null ? undefined : runner.failureOf(known ?? run);
       if (failure !== undefined) {
         // The run may have ended since the read, or the leader's clock may be behind this node's.
-        const isNews = record !== undefined && own?.outcome !== run?.outcome;
+        const isNews = record && own?.outcome !== run?.outcome && run?.fence !== endedFence;
+        endedFence = run?.fence;
         if (options.rerun === false || !(isNews || request !== undefined)) return err(failure);
         if (!isNews) await pause(clock, skewPauseMs, halt);
         continue;
       }
-      if (run?.outcome !== "running") return ok({ ran: false, tick, run });
+      if (run?.outcome !== "running")
+        return offSchedule ? err(offSchedule) : ok({ ran: false, tick, run });
+      offSchedule = undefined;
       const recheckMs = await checkRenewal?.(run);
       if (recheckMs !== undefined) untilMs = Math.max(waitMs, waitedMs() + recheckMs);
       else if (waitedMs() >= waitMs) return ok({ ran: false, tick, run });
@@ -197,7 +196,7 @@ async function settleTick<Value>(
 }
 
 /** Continues a sentence whose subject is the tick. */
-function offSchedule({ cron, timeZone, after }: Timetable, nowMs: number): string {
+function offScheduleText({ cron, timeZone, after }: Timetable, nowMs: number): string {
   const [now, next] = [nowMs, after(nowMs)].map((timeMs) =>
     new Date(timeMs).toISOString().replace(/\.\d+/, ""),
   );

@@ -101,13 +101,13 @@ function attemptAfter(run: RunRecord): RunRequest | undefined {
   // No entry says when a runner crashed, so that delay counts from its start.
   const atMs = end?.atMs ?? run.startedAtMs;
   const request = { kind: "automatic", tick, attempt: attempt + 1, by: null, atMs } as const;
-  if (retry === undefined)
-    return isInterrupted && !triggered && attempt < attemptsMax
-      ? { ...request, failures: attempt }
-      : undefined;
-
   // A rolling deploy can hand one run from replica to replica.
   const failures = (run.failures ?? 0) + (end?.handedOver ? 0 : 1);
+  if (retry === undefined) {
+    const hasMore = attempt < attemptsMax || (attemptsMax > 1 && end?.handedOver);
+    return isInterrupted && !triggered && hasMore ? { ...request, failures } : undefined;
+  }
+
   if (failures >= retry.attempts || !(isInterrupted || retry.afterFailure)) return undefined;
   const grownMs = Math.min(retry.delayMs * 2 ** (failures - 1), jobRetryDelayMsMax);
   const delayMs = end?.handedOver ? 0 : grownMs;

@@ -54,7 +54,7 @@ describe("a schedule", { timeout: 60_000 }, () => {
     expect([starts, replicas.reported()]).toEqual([["ada 01T12:00"], []]);
   });
 
-  test("catches up on a tick that was due between two pauses", async () => {
+  test("continues after a pause with its next tick, and makes up no earlier one", async () => {
     const { replicas, starts, control, goTo } = setUp("11:30");
     await (await replicas.start("old")).stop();
     for (const time of ["11:40", "12:10"]) {
@@ -63,7 +63,8 @@ describe("a schedule", { timeout: 60_000 }, () => {
       await control("resume");
     }
     await replicas.start("new");
-    expect([starts, replicas.reported()]).toEqual([["new 01T12:00"], []]);
+    await goTo("13:00:01");
+    expect([starts, replicas.reported()]).toEqual([["new 01T13:00"], []]);
   });
 
   test("does not report the tick of an earlier pause as too late", async () => {
@@ -150,14 +151,14 @@ describe("a schedule", { timeout: 60_000 }, () => {
     ]);
   });
 
-  test("starts a tick that is due before a trigger", async () => {
+  test("starts a trigger before a tick that is due", async () => {
     const { replicas, control, goTo } = setUp("11:30");
     await (await replicas.start("old")).stop();
     await goTo("12:00:01");
     await control("trigger");
     const triggered = [];
     await replicas.start("new", {}, (_, run) => void triggered.push(run.triggered));
-    expect(triggered).toEqual([false, true]);
+    expect(triggered).toEqual([true, false]);
   });
 });
 
@@ -167,26 +168,31 @@ describe("a single call", { timeout: 60_000 }, () => {
     const { client } = given.replicas.connect();
     const ticks = [];
     const run = (options, work = (_, { tick }) => void ticks.push(tick)) =>
-      client.jobs.run(given.name, options, work);
+      client.jobs.run(given.name, { rerun: true, ...options }, work);
     await must(run({ tick: 1 }, () => {}));
     return { ...given, client, run, ticks, warnings: given.replicas.warnings };
   }
 
-  test("succeeds without a run in a pause and for a tick of a pause, and says why", async () => {
+  test("succeeds without a run for a scheduled tick of a pause, and fails for one that it names", async () => {
     const { name, control, goTo, run, ticks, warnings } = await setUpCalls();
     const { paused } = await control("pause", { by: "ann" });
-    expect(await must(run({ tick: 2 }))).toEqual({ ran: false, tick: 2, run: null, paused: true });
+    expect((await run({ tick: 2 })).error).toMatchObject({
+      code: "job_blocked",
+      detail: `tick 2 of job ${name} cannot start, because the job was paused at ${paused.pausedAt} by ann`,
+    });
     await goTo("12:02");
     const late = { cron: "0 12 * * *", catchUp: false };
-    expect(await must(run(late))).toMatchObject({ paused: true });
-    await control("resume");
     const tick = Date.parse(paused.pausedAt);
-    expect(await must(run({ tick }))).toMatchObject({ paused: true });
+    expect(await must(run(late))).toEqual({ ran: false, tick, run: null, paused: true });
+    await control("resume");
+    expect(await must(run(late))).toMatchObject({ paused: true });
+    expect((await run({ tick })).error.code).toBe("job_blocked");
     expect(await must(run({ tick: 2 }))).toMatchObject({ ran: true });
     expect(ticks).toEqual([2]);
-    expect([warnings[0], warnings.at(-1)]).toEqual([
-      `tick 2 of job ${name} is skipped, because the job was paused at ${paused.pausedAt} by ann`,
-      `tick ${tickText(tick)} of job ${name} is skipped, because the job was paused when it was due`,
+    const skipped = `tick ${tickText(tick)} of job ${name} is skipped, because the job was paused`;
+    expect(warnings).toEqual([
+      `${skipped} at ${paused.pausedAt} by ann`,
+      `${skipped} when it was due`,
     ]);
   });
 
@@ -194,7 +200,7 @@ describe("a single call", { timeout: 60_000 }, () => {
     const { replicas, control, run } = await setUpCalls();
     void run({ tick: 2, ttlMs: 600_000 }, untilAborted);
     await replicas.settle();
-    const waiting = run({ tick: 3 });
+    const waiting = run({ cron: "* * * * *" });
     await replicas.pass(1_000);
     await control("pause");
     await replicas.pass(20_000);
@@ -229,10 +235,75 @@ describe("a single call", { timeout: 60_000 }, () => {
   test("logs the reason of a pause or a cancellation as one line", async () => {
     const { client, name, control, run, warnings } = await setUpCalls();
     const [reason, escaped] = ["a\n\x1b[0m", "a\\u000a\\u001b[0m"];
-    await client.jobs.run(name, { rerun: true, tick: 2, ttlMs: 60_000 }, () => control("cancel", { reason }));
+    await client.jobs.run(name, { rerun: true, tick: 2, ttlMs: 60_000 }, () =>
+      control("cancel", { reason }),
+    );
     expect((await run({ tick: 2 })).error.detail).toContain(escaped);
     await control("pause", { reason });
-    await run({ tick: 3 });
+    await run({ cron: "* * * * *" });
     expect(warnings.at(-1)).toContain(escaped);
+  });
+});
+
+describe("a job with retries", { timeout: 60_000 }, () => {
+  const retry = { attempts: 3, delayMs: 60_000 };
+  const fail = () => Promise.reject(new Error("no database"));
+
+  test("is tried again by the replica that a deploy has started meanwhile", async () => {
+    const { replicas, starts, goTo, job } = setUp("11:59", { retry });
+    const old = await replicas.start("old", {}, fail);
+    await goTo("12:00");
+    await replicas.pass(30_000);
+    await old.stop();
+    expect(replicas.errors).toMatchObject([{ code: "job_failed", retryInMs: 60_000 }]);
+    expect(await job()).toMatchObject({ health: "ok", requests: [{ waitMs: 30_000 }] });
+    await replicas.start("new");
+    await replicas.pass(29_999);
+    expect(starts).toEqual(["old 01T12:00"]);
+    await replicas.pass(1);
+    expect([starts.at(-1), (await job()).succeededAt]).toEqual([
+      "new 01T12:00 #2",
+      at("12:01:00.000"),
+    ]);
+  });
+
+  test("reports the tick that the next one overtakes, and is failing from then on", async () => {
+    const { replicas, starts, goTo, job } = setUp("11:59", {
+      retry: { ...retry, delayMs: 3_000_000 },
+    });
+    await replicas.start("ada", {}, fail);
+    for (const time of ["12:00:01", "12:50:01", "13:00:01"]) await goTo(time);
+    expect(starts).toEqual(["ada 01T12:00", "ada 01T12:00 #2", "ada 01T13:00"]);
+    expect(replicas.errors.at(-2).detail).toMatch(/^tick \S+T12:00:00Z .* is not tried again/);
+    expect((await job()).health).toBe("failing");
+  });
+
+  test("is not tried again by a replica that allows no repeat", async () => {
+    const { replicas, starts, goTo } = setUp("11:59");
+    const old = await replicas.start("old", { retry }, fail);
+    await goTo("12:00:01");
+    await old.stop();
+    await replicas.start("new", { rerun: false });
+    for (const time of ["12:02", "13:00:01"]) await goTo(time);
+    expect(starts).toEqual(["old 01T12:00", "new 01T13:00"]);
+  });
+
+  test.each([
+    ["nothing", { value: { ran: true, attempt: 2 } }],
+    ["pause", { error: { code: "job_failed" } }],
+    ["cancel", { error: { code: "job_failed" } }],
+    ["abort", { error: { code: "job_failed" } }],
+  ])("keeps a single call waiting, which %s interrupts: %j", async (event, expected) => {
+    const { replicas, name, control } = setUp("12:00");
+    const stop = new AbortController();
+    const options = { tick: 1, retry, signal: stop.signal };
+    const call = replicas
+      .connect()
+      .client.jobs.run(name, options, (_, { attempt }) => attempt > 1 || fail());
+    await replicas.pass(1_000);
+    if (event === "abort") stop.abort();
+    else if (event !== "nothing") await control(event);
+    await replicas.pass(59_000);
+    expect(await call).toMatchObject(expected);
   });
 });

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   createClient,
   type JobFunction,
@@ -6,6 +6,7 @@ import {
   type KeyholdClient,
   unwrap,
 } from "../../../openapi/client/index.ts";
+import { Hold } from "../../../openapi/client/locks/hold.ts";
 import { traced } from "../../../openapi/examples/traces.ts";
 import { startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { Replicas } from "./job-replicas.ts";
@@ -170,7 +171,9 @@ describe("a schedule", { timeout: 60_000 }, () => {
   test("warns about an error if it has no handler", async () => {
     const { replicas, goTo, name } = setUp("11:59");
     const { client } = replicas.connect();
-    client.jobs.schedule(name, { rerun: true, cron: "@hourly" }, () => Promise.reject(new Error("no disk")));
+    client.jobs.schedule(name, { rerun: true, cron: "@hourly" }, () =>
+      Promise.reject(new Error("no disk")),
+    );
     await goTo("12:00:01");
     expect(replicas.warnings.map((warning) => warning.split("\n").slice(0, 3))).toEqual([
       [
@@ -316,10 +319,12 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
   });
 
   test("is recorded if the lock runs out while a failure is being checked", async () => {
+    const verify = vi.spyOn(Hold.prototype, "verify");
+    onTestFinished(() => verify.mockRestore());
     const { open, opened } = gate();
     const { replicas, ada, outcomes } = await adaRuns(async (hold) => {
       await opened;
-      hold.verify = async () => ada.clock.skip(hold.ttlMs);
+      verify.mockImplementationOnce(async () => ada.clock.skip(hold.ttlMs));
       throw new Error("failed");
     });
     const stopped: Promise<void> = ada.stop();
@@ -344,9 +349,12 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
     expect(await outcomes()).toEqual(["interrupted", "succeeded"]);
   });
 
-  test("is no success if the lock was broken since its last renewal", async () => {
+  test("is no success if it has used a lock that was broken since its last renewal", async () => {
     const { open, opened } = gate();
-    const { replicas, ada, admin, name, outcomes } = await adaRuns(() => opened);
+    const { replicas, ada, admin, name, outcomes } = await adaRuns(async (hold) => {
+      await opened;
+      await admin.config.put(name, 1, { guard: hold });
+    });
     await must(admin.locks.break(name));
     const stopped: Promise<void> = ada.stop();
     open();
@@ -392,7 +400,9 @@ describe("an interrupted run", { timeout: 60_000 }, () => {
   test("is no handover if its runner gave the lock up for lost before the cluster did", async () => {
     const { replicas, admin, name } = setUp("12:00");
     const { client, clock } = replicas.connect();
-    await client.jobs.run(name, { rerun: true, tick: 1, ttlMs: 600_000 }, () => clock.advance(600_000));
+    await client.jobs.run(name, { rerun: true, tick: 1, ttlMs: 600_000 }, () =>
+      clock.advance(600_000),
+    );
     expect((await must(admin.jobs.get(name))).runs).toMatchObject([{ handedOver: false }]);
   });
 
@@ -578,7 +588,9 @@ describe("a cluster that fails requests", { timeout: 60_000 }, () => {
         ["ada permission_denied", "bob permission_denied"],
       ]);
       const { jobs } = replicas.connect({ token }).client;
-      expect(await must(jobs.run("blind2", { rerun: true, tick: new Date(5) }, () => {}))).toMatchObject({
+      expect(
+        await must(jobs.run("blind2", { rerun: true, tick: new Date(5) }, () => {})),
+      ).toMatchObject({
         ran: true,
         tick: 5,
       });
@@ -603,14 +615,15 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
 
   test.each([
     [{ cron: "0 * * * *" }, "11:59:10", "12:00:00"],
-    [{ cron: "0 * * * *" }, "12:58:00", "12:00:00"],
+    [{ cron: "0 * * * *" }, "12:04:59", "12:00:00"],
     [{ cron: "* * * * *" }, "12:00:40", "12:00:00"],
     [{ cron: "* * * * *" }, "12:00:50", "12:01:00"],
     [{ cron: "0 13 * * *", timeZone: "Europe/Berlin" }, "12:00:03", "12:00:00"],
     [{ everyMs: 1_800_000 }, "12:29:30", "12:30:00"],
   ])("with %o at %s runs the tick of %s, once", async (options, time, value) => {
     const { replicas, name } = setUp(time);
-    const call = () => must(replicas.connect().client.jobs.run(name, options, tickOf));
+    const call = () =>
+      must(replicas.connect().client.jobs.run(name, { rerun: true, ...options }, tickOf));
     expect(await call()).toMatchObject({ ran: true, attempt: 1, value });
     expect(await call()).toMatchObject({ ran: false, run: { outcome: "succeeded" } });
   });
@@ -665,7 +678,9 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     await must(admin.locks.break(name));
     await post("start", start);
     const { jobs } = replicas.connect().client;
-    const calls = [1, 2].map((tick) => jobs.run(name, { rerun: true, tick, waitMs: 500 }, () => {}));
+    const calls = [1, 2].map((tick) =>
+      jobs.run(name, { rerun: true, tick, waitMs: 500 }, () => {}),
+    );
     await replicas.pass(200);
     await post("finish", { fence, outcome: "succeeded" });
     await replicas.pass(400);
@@ -706,7 +721,9 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     async (waitMs, heldMs, expected) => {
       const { replicas, admin, name } = setUp("12:00");
       const hold = await must(admin.locks.acquire(name, { ttlMs: 600_000 }));
-      const result = replicas.connect().client.jobs.run(name, { rerun: true, tick: 1, waitMs }, () => {});
+      const result = replicas
+        .connect()
+        .client.jobs.run(name, { rerun: true, tick: 1, waitMs }, () => {});
       await replicas.pass(heldMs);
       await hold.release();
       await replicas.pass(1_000);
@@ -723,7 +740,9 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     [{ tick: 1, timeZone: "UTC" }, /timeZone/],
     [{ tick: 1, waitMs: -1 }, /waitMs/],
   ])("with %j is a TypeError", async (options, message) => {
-    await expect(connect().jobs.run("bad", options, () => {})).rejects.toThrow(message);
+    await expect(connect().jobs.run("bad", { rerun: true, ...options }, () => {})).rejects.toThrow(
+      message,
+    );
   });
 
   test("warns of missed ticks, and of an earlier tick that fails again", async () => {
@@ -731,7 +750,9 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const call = () =>
       replicas
         .connect()
-        .client.jobs.run(name, { rerun: true, cron: "@hourly" }, () => Promise.reject(new Error("down")));
+        .client.jobs.run(name, { rerun: true, cron: "@hourly" }, () =>
+          Promise.reject(new Error("down")),
+        );
     await call();
     await must(admin.jobs.retry(name));
     await goTo("15:00");
@@ -786,18 +807,15 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   });
 
   test.each([
-    ["0 9-17 * * *", "17:00:50", [0, 0]],
-    ["0 9-17 * * *", "17:03", [0, 1]],
-    ["0 9-17 * * *", "19:00", [1, 1]],
-    ["0 9-17 * * *", "08:58", [1, 1]],
-    ["@every 1h", "17:30", [0, 0]],
-  ])("for %s at %s warns %j times when it runs and when it skips", async (cron, time, counts) => {
+    ["0 9-17 * * *", "17:03", "ok"],
+    ["0 9-17 * * *", "19:00", "tick_taken"],
+    ["0 9-17 * * *", "08:58", "tick_taken"],
+    ["@every 1h", "17:30", "ok"],
+  ])("for %s at %s runs the latest tick, and a second one ends as %s", async (cron, time, end) => {
     const { replicas, name } = setUp(time);
-    const call = async () => {
-      await must(replicas.connect().client.jobs.run(name, { rerun: true, cron }, () => {}));
-      return replicas.warnings.splice(0).filter((text) => text.includes(cron)).length;
-    };
-    expect([await call(), await call()]).toEqual(counts);
+    const call = () => replicas.connect().client.jobs.run(name, { rerun: true, cron }, () => {});
+    expect(await must(call())).toMatchObject({ ran: true });
+    expect([(await call()).error?.code ?? "ok", replicas.warnings]).toEqual([end, []]);
   });
 
   test("leaves no error span if it is the job's first, or finds its tick taken", async () => {
@@ -817,16 +835,22 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
   test("warns when it passes over an interrupted tick", async () => {
     const { replicas, admin, name } = setUp("12:00");
     const { jobs } = replicas.connect().client;
-    const broken = await jobs.run(name, { rerun: true, tick: 5 }, () => admin.locks.break(name));
+    const broken = await jobs.run(name, { rerun: false, tick: 5 }, async (hold) => {
+      await admin.locks.break(name);
+      await hold.verify();
+    });
     expect(broken).toMatchObject({ error: { code: "job_interrupted" } });
-    expect(await must(jobs.run(name, { rerun: true, tick: 6 }, () => {}))).toMatchObject({ ran: true });
+    expect(await must(jobs.run(name, { rerun: true, tick: 6 }, () => {}))).toMatchObject({
+      ran: true,
+    });
     expect(replicas.warnings).toEqual([expect.stringMatching(/^tick 5 .* was interrupted/)]);
   });
 
   test("without catchUp fails if it is late for a tick that no host ran", async () => {
     const { replicas, name } = setUp("12:02");
     const { jobs } = replicas.connect().client;
-    const call = (catchUp: boolean) => jobs.run(name, { rerun: true, cron: "@hourly", catchUp }, () => {});
+    const call = (catchUp: boolean) =>
+      jobs.run(name, { rerun: true, cron: "@hourly", catchUp }, () => {});
     expect([await call(false), await call(true), await call(false)]).toMatchObject([
       { error: { code: "job_missed" } },
       { value: { ran: true } },
@@ -855,7 +879,9 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
 
   test("runs an earlier tick first if its retry was requested", async () => {
     const { admin, name, outcomes } = setUp("12:00");
-    await admin.jobs.run(name, { rerun: true, tick: 1 }, () => Promise.reject(new Error("no database")));
+    await admin.jobs.run(name, { rerun: true, tick: 1 }, () =>
+      Promise.reject(new Error("no database")),
+    );
     await must(admin.jobs.retry(name, { tick: 1 }));
     const ticks: number[] = [];
     await must(admin.jobs.run(name, { rerun: true, tick: 2 }, (_, { tick }) => ticks.push(tick)));
@@ -881,6 +907,12 @@ test("a schedule skips the tick that `locks.once` has finished, and names its ke
 test.each([
   [{ cron: "@daily", timezone: "Europe/Berlin" }, /timezone/],
   [{ cron: "@daily", rerun: "false" }, /rerun/],
+  [{ cron: "@daily", rerun: undefined }, /needs rerun: true, rerun: false or retry/],
+  [{ cron: "@daily", rerun: false, retry: { attempts: 2 } }, /excludes rerun: false/],
+  [{ cron: "@daily", retry: 3 }, /retry/],
+  [{ cron: "@daily", retry: { attempts: 1 } }, /includes the first/],
+  [{ cron: "@daily", retry: { attempts: 2, delay: 5 } }, /delay/],
+  [{ cron: "@daily", retry: { attempts: 2, delayMs: -1 } }, /delayMs/],
   [{ cron: "@daily", ttlMs: 15 }, /ttlMs/],
   [{ cron: "@daily", timeLimitMs: 0 }, /timeLimitMs/],
   [{ cron: "0 @every 1h" }, /invalid cron/],
@@ -888,7 +920,8 @@ test.each([
   [{ cron: "daily" }, /invalid cron expression "daily"/],
   [{}, /cron/],
   ["@daily", /options/],
-])("the options %j are a TypeError in both forms", async (options, message) => {
+])("the options %j are a TypeError in both forms", async (given, message) => {
+  const options = typeof given === "string" ? given : { rerun: true, ...given };
   const { jobs } = connect();
   expect(() => jobs.schedule("bad", options as never, () => {})).toThrow(message);
   await expect(jobs.run("bad", options as never, () => {})).rejects.toThrow(message);
@@ -925,7 +958,9 @@ test("a run that fails between a caller's read and its start is reported as fail
       throw new Error("no database");
     },
   );
-  const { error } = await replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => {});
+  const { error } = await replicas
+    .connect()
+    .client.jobs.run(name, { rerun: true, tick: 1 }, () => {});
   expect(error?.code).toBe("job_failed");
   expect(error.detail).toContain("failed, and runs again");
 });
@@ -933,7 +968,9 @@ test("a run that fails between a caller's read and its start is reported as fail
 test("a job does not start after a failed read of its record", async () => {
   const { replicas, name } = setUp("12:00");
   replicas.intercept = ({ method }) => (method === "GET" ? notFound() : undefined);
-  expect(await replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => {})).toMatchObject({
+  expect(
+    await replicas.connect().client.jobs.run(name, { rerun: true, tick: 1 }, () => {}),
+  ).toMatchObject({
     error: { code: "not_found" },
   });
 });

@@ -180,7 +180,8 @@ export class JobAudit {
     else if (!isNew) this.counts["job.madeUp"]++;
 
     job.exists = true;
-    const failures = request ? (request.failures ?? 0) : attempt - 1;
+    const counted = isMadeUp && !request ? previous.failures + 1 : (request?.failures ?? 0);
+    const failures = this.#isExact ? counted : 0;
     const terms = this.#isExact && { retry, attemptsMax, graceMs: command.graceMs };
     const dropped = job.start({
       tick,

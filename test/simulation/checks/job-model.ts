@@ -85,11 +85,11 @@ export class JobModel {
 
     const { tick, attempt, retry, attemptsMax = 1 } = run;
     const isInterrupted = (outcome ?? "interrupted") === "interrupted";
-    const isHandover = wasCurrent && outcome === "interrupted" && retry !== undefined;
-    const failures = retry === undefined ? attempt : run.failures + (isHandover ? 0 : 1);
+    const isHandover = wasCurrent && outcome === "interrupted";
+    const failures = run.failures + (isHandover ? 0 : 1);
     const isRepeated =
       retry === undefined
-        ? isInterrupted && attempt < attemptsMax && !this.triggers.has(tick)
+        ? isInterrupted && attemptsMax > (isHandover ? 1 : attempt) && !this.triggers.has(tick)
         : (isInterrupted || retry.afterFailure) && failures < retry.attempts;
     const delayMs = isHandover ? 0 : (retry?.delayMs ?? 0) * 2 ** (failures - 1);
     if (isRepeated)

@@ -7,8 +7,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/commands/job-commands.ts",
-        find: 'outcomeOf(draft, name, previous) === "interrupted"',
-        replace: 'outcomeOf(draft, name, previous) !== "running"',
+        find: 'outcomeOf(draft, name, highest) !== "interrupted"',
+        replace: 'outcomeOf(draft, name, highest) === "running"',
       },
     ],
   },
@@ -29,8 +29,8 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/commands/job-commands.ts",
-        find: 'return isInPause(job, tick) ? "wasPaused" : undefined;',
-        replace: "return undefined;",
+        find: "isInPause(job, tick) || isBeforeResume(job, command)",
+        replace: "false",
       },
     ],
   },
@@ -51,8 +51,13 @@ export const lockMutants: readonly Mutant[] = [
     edits: [
       {
         file: "src/machine/commands/job-commands.ts",
-        find: 'if (job.withdrawn?.includes(tick)) return "withdrawn";',
+        find: 'if (job.withdrawn?.includes(tick)) return skip("withdrawn");',
         replace: "",
+      },
+      {
+        file: "src/machine/jobs/transitions.ts",
+        find: "triggers !== null && tick % 10 === 1",
+        replace: "triggers !== null && tick < 0",
       },
     ],
   },
@@ -61,7 +66,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A cancelled run counts as interrupted, so its tick starts again.",
     edits: [
       {
-        file: "src/machine/commands/job-controls.ts",
+        file: "src/machine/commands/job-holds.ts",
         find: '{ outcome: "failed", atMs:',
         replace: '{ outcome: "interrupted", atMs:',
       },
@@ -72,9 +77,43 @@ export const lockMutants: readonly Mutant[] = [
     why: "A triggered run counts as the highest tick, and rules out one that is due.",
     edits: [
       {
-        file: "src/machine/jobs/jobs.ts",
-        find: "runs.filter(({ triggered }) => triggered === undefined)",
-        replace: "runs",
+        file: "src/machine/jobs/transitions.ts",
+        find: "const isNew = !run.triggered && (",
+        replace: "const isNew = (",
+      },
+    ],
+  },
+  {
+    name: "tick-drops-a-request",
+    why: "The start of a new tick drops an operator's request, which then never runs.",
+    edits: [
+      {
+        file: "src/machine/jobs/transitions.ts",
+        find: 'return kind === "automatic" && !triggered;',
+        replace: "return !triggered;",
+      },
+    ],
+  },
+  {
+    name: "run-overlaps-a-cancelled-one",
+    why: "The next run starts while a cancelled one is still stopping.",
+    edits: [
+      {
+        file: "src/machine/commands/job-controls.ts",
+        find: "{ run, graceMs: run.graceMs ?? jobGraceMsDefault }",
+        replace: "{ run }",
+      },
+    ],
+  },
+  {
+    name: "due-tick-starves-a-request",
+    why: "A scheduler prefers a tick that is due, so a busy job never starts a request.",
+    caughtBy: "test/simulation/programs/job-progress.slow.test.ts",
+    edits: [
+      {
+        file: "openapi/client/jobs/schedule.ts",
+        find: "record !== undefined && running === undefined) {",
+        replace: "record !== undefined && running === undefined && due === undefined) {",
       },
     ],
   },

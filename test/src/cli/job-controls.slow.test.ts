@@ -42,8 +42,8 @@ async function post(name: string, action: string, body: object) {
   expect(response.status).toBe(200);
   return response.json();
 }
-const begin = (name: string, tick = dayMs) =>
-  post(name, "start", { tick, ttlMs: 600_000, owner: "web-1" });
+const begin = (name: string, tick = dayMs, terms = {}) =>
+  post(name, "start", { tick, ttlMs: 600_000, owner: "web-1", ...terms });
 const complete = async (name: string, outcome: string, tick = dayMs) =>
   post(name, "finish", { fence: (await begin(name, tick)).fence, outcome });
 const requested = (name: string) =>
@@ -81,14 +81,53 @@ test("ls, show and doctor say who paused a job, when and why, until it is resume
   expect(await keyhold("job ls noted")).toEqual(before);
 });
 
-test("in a pause, job once runs nothing, says why, and exits with 0", async () => {
+test("in a pause, job once runs nothing and says why, and fails only for a tick that it names", async () => {
   await complete("quiet", "succeeded");
   await keyhold("job pause quiet -r a-move");
-  expect(await keyhold("job once quiet --rerun --tick 2026-01-06 -- false")).toMatchObject({
-    status: 0,
-    stderr: expect.stringMatching(/paused.*a-move/),
-  });
+  const stderr = expect.stringMatching(/paused.*a-move/);
+  const call = (...flags: string[]) => keyhold("job once quiet --rerun", ...flags, "--", "false");
+  expect(await call("--cron", "* * * * *")).toMatchObject({ status: 0, stderr });
+  expect(await call("--tick", "2026-01-06")).toMatchObject({ status: 11, stderr });
   expect((await jobOf("quiet")).runs).toHaveLength(1);
+});
+
+test("pause and resume name the requests that they hold and release", async () => {
+  await complete("holding", "failed");
+  await unwrap(client.jobs.retry("holding"));
+  expect((await keyhold("job pause holding")).stderr).toContain(
+    `attempt 2 of tick ${day} waits for the end of the pause`,
+  );
+  const { stderr } = await keyhold("job resume holding");
+  expect(stderr).toContain(`Attempt 2 of tick ${day} can start now`);
+  expect(stderr).not.toContain("job trigger");
+});
+
+test.each([
+  { outcomes: ["failed", "succeeded"], status: 0, stdout: /^attempt 2 .*: succeeded\n$/ },
+  { outcomes: ["failed", "timedOut"], status: 1, stdout: /^attempt 2 .*: timed out\n$/ },
+])(
+  "trigger --until-done exits with $status after $outcomes",
+  async ({ outcomes, status, stdout }) => {
+    const name = `awaited${status}`;
+    await complete(name, "succeeded");
+    const waiting = keyhold(`job trigger ${name} --wait 1m --until-done`);
+    const { tick } = await requested(name);
+    for (const outcome of outcomes) {
+      const { fence } = await begin(name, tick, { retry: { attempts: 2, delayMs: 0 } });
+      await post(name, "finish", { fence, outcome });
+    }
+    expect(await waiting).toMatchObject({ status, stdout: expect.stringMatching(stdout) });
+  },
+);
+
+test("retry --until-done ends when a pause holds the next attempt", async () => {
+  await complete("stalled", "failed");
+  const waiting = keyhold("job retry stalled --wait 1m --until-done");
+  await requested("stalled");
+  const { fence } = await begin("stalled", dayMs, { retry: { attempts: 2, delayMs: 0 } });
+  await unwrap(client.jobs.pause("stalled"));
+  await post("stalled", "finish", { fence, outcome: "failed" });
+  expect(await waiting).toMatchObject({ status: 1, stderr: containing("the end of the pause") });
 });
 
 test("pause names a run that continues, and cancel advises a pause only if there is none", async () => {
@@ -116,7 +155,7 @@ test("a trigger that no scheduler takes exits with 11, and its two suggestions w
   const suggested = async (subcommand: string) => {
     const { status, stderr } = await keyhold("job trigger idle --wait 10ms -r a-test");
     expect([status, stderr]).toEqual([11, containing("no scheduler has taken it")]);
-    expect((await keyhold("job show idle")).stdout).toMatch(/^Trigger: .* scheduler.*: a-test$/m);
+    expect((await keyhold("job show idle")).stdout).toMatch(/^Waiting: .* scheduler.*: a-test$/m);
     return new RegExp(`keyhold (job ${subcommand} idle --tick \\S+Z)`).exec(stderr)[1];
   };
   expect((await keyhold(await suggested("cancel"))).stdout).toMatch(/^withdrew the request .*\n$/);
@@ -124,7 +163,9 @@ test("a trigger that no scheduler takes exits with 11, and its two suggestions w
 
   const once = await suggested("once");
   expect((await keyhold("job trigger idle --wait 0s")).stderr).toContain("no second run");
-  expect((await keyhold(`${once} -- sh -c`, 'test "$KEYHOLD_TRIGGERED" = 1')).status).toBe(0);
+  expect(
+    (await keyhold(`${once} --no-rerun -- sh -c`, 'test "$KEYHOLD_TRIGGERED" = 1')).status,
+  ).toBe(0);
   expect((await keyhold("job show idle")).stdout).toContain("succeeded (triggered)");
   const scheduled = "job once idle --rerun --tick 2026-01-06 -- sh -c";
   expect((await keyhold(scheduled, 'test -z "$KEYHOLD_TRIGGERED"')).status).toBe(0);
@@ -150,7 +191,7 @@ test.each(["trigger", "retry"])(
   },
 );
 
-test("a retry that a trigger hides still counts as waiting", async () => {
+test("a retry behind a trigger still counts as waiting", async () => {
   await complete("hidden", "failed");
   await unwrap(client.jobs.trigger("hidden"));
   expect(await keyhold("job retry hidden --wait 10ms")).toMatchObject({
@@ -174,21 +215,21 @@ test("in a pause, retry does not wait in vain, and trigger waits for its start",
 });
 
 test("lock break says that a job's tick starts again, which cancel then prevents", async () => {
-  await begin("broken");
+  await begin("broken", dayMs, { rerun: true });
   const { stdout, stderr } = await keyhold("lock break broken");
   expect(stdout).toMatch(/^force-released broken \(fence \d+\)\n$/);
-  expect(stderr).toMatch(new RegExp(`Tick ${day} will start again.*: keyhold job cancel broken$`));
+  expect(stderr).toMatch(new RegExp(`tick ${day} starts again.*: keyhold job cancel broken$`));
   expect((await keyhold("job cancel broken")).status).toBe(0);
   expect((await keyhold(`job once broken --rerun --tick ${day} -- true`)).status).toBe(11);
 });
 
-test("lock break promises no rerun of a triggered run, or of a hold that is no run", async () => {
+test("lock break promises no rerun of a run that allows none, or of a hold that is no run", async () => {
   await complete("other", "succeeded");
   await unwrap(client.locks.acquire("other", { ttlMs: 600_000 }));
   expect(await keyhold("lock break other")).toMatchObject({ status: 0, stderr: "" });
   await begin("other", (await unwrap(client.jobs.trigger("other"))).tick);
   const { stderr } = await keyhold("lock break other");
-  expect(stderr).toMatch(/does not start again.* failing/);
+  expect(stderr).toMatch(/now counts as failing/);
   expect((await jobOf("other")).health).toBe("failing");
   expect((await keyhold(`${stderr.split(": keyhold ")[1]} --wait 0s`)).status).toBe(0);
 });

@@ -65,7 +65,10 @@ describe("job run", { timeout: 90_000 }, () => {
   test("gives each tick to one of two hosts, and continues after a failure and a kill", async () => {
     const program = "echo $KEYHOLD_TICK.$KEYHOLD_ATTEMPT >>events; [ $(wc -l <events) != 1 ]";
     const hosts = [1, 2].map(() =>
-      start(`job run shared --rerun ${everySecond} --time-zone Asia/Tokyo --ttl 3s -- sh -c`, program),
+      start(
+        `job run shared --rerun ${everySecond} --time-zone Asia/Tokyo --ttl 3s -- sh -c`,
+        program,
+      ),
     );
     for (const host of hosts) await says(host, "waiting for");
     await until("three runs", 30_000, () => lines().length >= 3);
@@ -93,7 +96,9 @@ describe("job run", { timeout: 90_000 }, () => {
 
   test("starts a requested retry, and hands it over to another host after --drain", async () => {
     await start(`job once handed --rerun ${yearly} -- false`).ended();
-    const first = start(`job run handed --rerun ${yearly} --drain 100ms --grace 200ms -- ./wrapper`);
+    const first = start(
+      `job run handed --rerun ${yearly} --drain 100ms --grace 200ms -- ./wrapper`,
+    );
     await says(first, "waiting for");
     expect(await start("job retry handed --wait 1m").ended()).toMatchObject({
       status: 0,
@@ -114,9 +119,9 @@ describe("job run", { timeout: 90_000 }, () => {
 });
 
 describe("an operator", { timeout: 90_000 }, () => {
-  test("triggers a paused job, and cancels the run, whose program is killed", async () => {
-    const program = "echo triggered=$KEYHOLD_TRIGGERED >>events; ./worker";
-    const host = start(`job run steered --rerun ${yearly} --ttl 3s -- sh -c`, program);
+  test("triggers a paused job, and cancels the run, whose program is killed after its grace", async () => {
+    const program = "echo triggered=$KEYHOLD_TRIGGERED >>events; exec ./worker";
+    const host = start(`job run steered --rerun ${yearly} --ttl 3s --grace 1s -- sh -c`, program);
     await until("the job exists", 30_000, async () => (await client.jobs.get("steered")).ok);
     await start("job pause steered").ended();
     expect(await start("job trigger steered --wait 1m").ended()).toMatchObject({
@@ -132,18 +137,28 @@ describe("an operator", { timeout: 90_000 }, () => {
     expect(isAlive(Number(lines("pid")))).toBe(false);
     host.child.kill("SIGTERM");
     expect((await host.ended()).status).toBe(0);
-    expect(lines()).toEqual(["triggered=1", "start1"]);
+    expect(lines()).toEqual(["triggered=1", "start1", "TERM"]);
   });
 
-  test("cancels a run of job once, which fails, and a restarted pod does not repeat it", async () => {
-    const line = "job once ended --rerun --tick 1 --ttl 3s -- ./worker";
+  test("cancels a run of job once, which the next tick awaits, and a restarted pod does not repeat", async () => {
+    const line = "job once ended --rerun --tick 1 --ttl 3s --grace 5m -- ./worker";
     const host = start(line);
     await logged("start1");
     await start("job cancel ended -r wrong_rows").ended();
+    await logged("TERM");
+    const next = (wait) =>
+      start(`job once ended --rerun --tick 2 --wait ${wait} -- sh -c`, "echo next >>events");
+    // This wait outlasts the cancelled run's TTL.
+    expect(await next("4s").ended()).toMatchObject({
+      status: 11,
+      stderr: expect.stringContaining("has not stopped yet"),
+    });
+    finish();
     const stderr = expect.stringMatching(/cancelled.*wrong rows/);
     expect(await host.ended()).toMatchObject({ status: 75, stderr });
     expect(await start(line).ended()).toMatchObject({ status: 11, stderr });
-    expect([lines(), isAlive(Number(lines("pid")))]).toEqual([["start1"], false]);
+    expect((await next("0s").ended()).status).toBe(0);
+    expect(lines()).toEqual(["start1", "TERM", "done", "next"]);
   });
 });
 
@@ -152,7 +167,8 @@ describe("job once", { timeout: 90_000 }, () => {
     // A call is on time within a minute either side of its tick.
     const due = new Date(Date.now() + 45_000);
     const daily = `--cron ${due.getUTCSeconds()}_${due.getUTCMinutes()}_${due.getUTCHours()}_*_*_*`;
-    const call = () => start(`job once crontab --rerun ${daily} -- sh -c`, "echo run >>events").ended();
+    const call = () =>
+      start(`job once crontab --rerun ${daily} -- sh -c`, "echo run >>events").ended();
     const ends = await Promise.all([call(), call(), call()]);
     expect(ends).toEqual(Array(3).fill({ status: 0, stdout: "", stderr: "" }));
     expect(lines()).toEqual(["run"]);
@@ -208,7 +224,9 @@ describe("job once", { timeout: 90_000 }, () => {
   });
 
   test("fails its run if a signal ends only its program", async () => {
-    expect((await start("job once alone --rerun --tick 1 -- sh -c", "kill $$").ended()).status).toBe(143);
+    expect(
+      (await start("job once alone --rerun --tick 1 -- sh -c", "kill $$").ended()).status,
+    ).toBe(143);
     expect(await outcomes("alone")).toEqual(["failed"]);
   });
 

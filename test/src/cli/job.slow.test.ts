@@ -41,7 +41,8 @@ function hang(run: (job: () => Promise<void>) => Promise<unknown>): Promise<void
 }
 
 test("a failed tick is no success for the next caller, and runs again only after a retry", async () => {
-  const call = (program: string) => keyhold("job once flaky --rerun --tick 2026-01-05 -- sh -c", program);
+  const call = (program: string) =>
+    keyhold("job once flaky --rerun --tick 2026-01-05 -- sh -c", program);
   expect(await call("exit 3")).toMatchObject({
     status: 3,
     stderr: expect.stringContaining(
@@ -77,25 +78,43 @@ test("rm names the tick of the run that prevents it as a date", async () => {
   expect((await keyhold("job rm busy")).stderr).toContain("tick 2026-01-05T00:00:00Z is still");
 });
 
-test("a call far from any tick says so, also without a terminal", async () => {
+test("a call far from any tick makes up that tick, and fails if it is done", async () => {
   const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
-  for (const program of ["true", "false"])
-    expect(await keyhold("job once elsewhere --rerun --cron", cron, "--", program)).toMatchObject({
-      status: 0,
-      stderr: expect.stringContaining(`"${cron}" in UTC is not due`),
-    });
+  const call = () => keyhold("job once elsewhere --rerun --cron", cron, "--", "true");
+  expect(await call()).toEqual(silent);
+  expect(await call()).toMatchObject({
+    status: 11,
+    stderr: expect.stringContaining(`"${cron}" in UTC is not due`),
+  });
 });
+
+test.each([
+  [3, 0],
+  [2, 1],
+])(
+  "with %i attempts, a program that succeeds at its third exits with %i",
+  async (attempts, status) => {
+    const line = `job once third${attempts} --tick 1 --retry-attempts ${attempts} --retry-delay 20ms -- sh -c`;
+    expect(await keyhold(line, 'test "$KEYHOLD_ATTEMPT" = 3')).toMatchObject({
+      status,
+      stderr: expect.stringContaining("attempt 2 is due in 0.02 s"),
+    });
+    expect(unwrap(await client.jobs.get(`third${attempts}`)).runs).toHaveLength(attempts);
+  },
+);
 
 test("a tick below the job's newest is reported, and runs after the job is deleted", async () => {
   await keyhold("job once units --rerun --tick 2026-01-05 -- true");
   expect((await keyhold("job once units --rerun --tick 20260106 -- true")).status).toBe(11);
   expect((await keyhold("job rm units")).status).toBe(0);
   expect((await keyhold("job show units")).status).toBe(3);
-  expect((await keyhold("job once units --rerun --tick 20260106 -- sh -c", "exit 7")).status).toBe(7);
+  expect((await keyhold("job once units --rerun --tick 20260106 -- sh -c", "exit 7")).status).toBe(
+    7,
+  );
 });
 
 test.each([
-  ["", 0, ["succeeded", "interrupted"]],
+  [" --rerun", 0, ["succeeded", "interrupted"]],
   [" --no-rerun", 11, ["interrupted"]],
 ])("an interrupted tick, called with '%s', exits with %i", async (flag, status, outcomes) => {
   const name = `interrupted${status}`;
@@ -110,9 +129,25 @@ test.each([
 
 test.each([
   [["once", "--rerun", "--", "true"], 2, "--cron"],
+  [["once", "--tick", "1", "--", "true"], 2, "--rerun, --no-rerun or --retry-attempts"],
+  [["run", "--cron", "@daily", "--", "true"], 2, "--rerun, --no-rerun or --retry-attempts"],
+  [
+    ["once", "--tick", "1", "--rerun", "--retry-delay", "1s", "--", "true"],
+    2,
+    "needs --retry-attempts",
+  ],
+  [
+    ["once", "--tick", "1", "--no-rerun", "--retry-attempts", "2", "--", "true"],
+    2,
+    "excludes --no-rerun",
+  ],
   [["once", "--rerun", "--cron", "61 * * * *", "--", "true"], 2, "invalid cron expression"],
   [["run", "--rerun", "--cron", "hourly", "--", "true"], 2, "invalid cron expression"],
-  [["run", "--rerun", "--cron", "0 3 * * *", "--time-zone", "Berlin", "--", "true"], 2, "unknown time zone"],
+  [
+    ["run", "--rerun", "--cron", "0 3 * * *", "--time-zone", "Berlin", "--", "true"],
+    2,
+    "unknown time zone",
+  ],
   [["once", "--rerun", "--tick", "1", "--time-limit", "0s", "--", "true"], 2, "--time-limit"],
   [["once", "--rerun", "--tick", "1", "--", "./missing"], 127, "command not found"],
 ])("job %j takes no tick", async ([form, ...args], status, message) => {
@@ -126,7 +161,9 @@ test.each([
 test.each(["2026-02-30", "2026-01-05T03:00", "1.5", ""])(
   "--tick '%s' is rejected",
   async (tick) => {
-    await expect(keyhold("job once x --rerun --tick", tick, "--", "true")).rejects.toThrow("Expected an");
+    await expect(keyhold("job once x --rerun --tick", tick, "--", "true")).rejects.toThrow(
+      "Expected an",
+    );
   },
 );
 
