@@ -43,7 +43,7 @@ const lines: Readonly<Record<string, Outcome>> = {
   "elect run P/e -- env": 0,
   "elect proclaim 1": 2,
   "elect leader P/held": 0,
-  "job once P/j --tick 1 -- env": 0,
+  "job once P/j --rerun --tick 1 -- env": 0,
   "job ls": 0,
   "job show P/secret/password": 3,
   "job pause P/j": 3,
@@ -550,7 +550,9 @@ test("status and doctor show no secret", async () => {
 
 test("a scheduled program gets no secret", async () => {
   const { home, file, start } = await seeded();
-  const job = start(`job run P/j --cron @daily -- sh ${file("job.sh", "env >new && mv new ran")}`);
+  const job = start(
+    `job run P/j --rerun --cron @daily -- sh ${file("job.sh", "env >new && mv new ran")}`,
+  );
   await until("the job has run", async () => {
     await start("job trigger P/j").ended();
     return existsSync(join(home, "ran"));
