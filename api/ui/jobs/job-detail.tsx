@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useId, useRef, useState } from "preact/hooks";
-import type { Job, JobRunRecord } from "../../../openapi/client/index.ts";
+import type { Job, JobRequest, JobRunRecord } from "../../../openapi/client/index.ts";
 import { tickText } from "../../../src/base/tick-text.ts";
 import { runMs } from "../../../src/isomorphic/doctor/jobs.ts";
 import { client } from "../cluster.ts";
@@ -12,12 +12,12 @@ import { Detail, Table } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
 import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { linkTo } from "../routing.ts";
-import { count, quoted, span } from "../words.ts";
+import { count, moment, quoted, span } from "../words.ts";
 import { type Control, type ControlOutcome, JobDialog } from "./job-dialog.tsx";
-import { Health, isRetryable, Outcome, Schedule, Tick } from "./labels.tsx";
+import { Health, isRetryable, Outcome, requestsOf, Schedule, Tick } from "./labels.tsx";
 import { Pause } from "./pause.tsx";
 
-/** A job's health and last runs, with the controls of an operator. */
+/** A job's health, waiting runs and last runs, with the controls of an operator. */
 export function JobDetail({ name }: { readonly name: string }) {
   const [control, setControl] = useState<Control>();
   const [outcome, setOutcome] = useState<ControlOutcome>({});
@@ -26,7 +26,7 @@ export function JobDetail({ name }: { readonly name: string }) {
   const lastRead = useRef<Job>();
   const job = read?.ok ? read.value : undefined;
   lastRead.current = job ?? lastRead.current;
-  const cancellable = job && cancellableOf(job);
+  const running = job && runningOf(job);
   const denial = useDenial([{ kind: "lock", verb: "break", name }]);
   const reasonId = useId();
   const close = (result: ControlOutcome) => {
@@ -60,7 +60,7 @@ export function JobDetail({ name }: { readonly name: string }) {
           <div class="actions">
             <Denial id={reasonId} text={denial} />
             {job.paused ? button({ kind: "resume" }, "Resume") : button({ kind: "pause" }, "Pause")}
-            {cancellable && button({ kind: "cancel", tick: cancellable.tick }, "Cancel run")}
+            {running && button({ kind: "cancel", tick: running.tick }, "Cancel run")}
             {button({ kind: "trigger" }, "Trigger")}
             {!job.paused && button({ kind: "remove" }, "Remove")}
           </div>
@@ -80,7 +80,8 @@ export function JobDetail({ name }: { readonly name: string }) {
           <Pause pause={job.paused} />
         </p>
       )}
-      {job && <Facts job={job} button={button} />}
+      {job && <Facts job={job} />}
+      {job && <Requests job={job} button={button} />}
       {job && <Runs job={job} button={button} />}
       <EquivalentCommands
         title="Do the same with"
@@ -99,32 +100,22 @@ export function JobDetail({ name }: { readonly name: string }) {
 /** Makes a button that opens the dialog of `control`. */
 type Button = (control: Control, text: string, label?: string) => ComponentChildren;
 
-/** The run in progress, or else an interrupted one, which a scheduler may be about to repeat. */
-function cancellableOf({ runs, tick }: Job): JobRunRecord | undefined {
-  const newest = runs.find((run) => run.tick === tick);
-  return (
-    runs.find(({ outcome }) => outcome === "running") ??
-    (newest?.outcome === "interrupted" ? newest : undefined)
-  );
+function runningOf({ runs }: Job): JobRunRecord | undefined {
+  return runs.find(({ outcome }) => outcome === "running");
 }
 
-function Facts({ job, button }: { readonly job: Job; readonly button: Button }) {
-  const { name, healthDetail, schedule, missed, paused, retry, legacyKey } = job;
+function Facts({ job }: { readonly job: Job }) {
+  const { name, healthDetail, schedule, missed, paused, succeededAt, legacyKey } = job;
   const facts = {
     Health: (
       <>
         <Health job={job} /> {healthDetail !== null && <Text text={healthDetail} />}
       </>
     ),
-    [retry?.triggered ? "Trigger" : "Retry"]: retry && (
-      <>
-        Tick <Tick tick={retry.tick} /> has not started{!retry.triggered && " again"}.{" "}
-        {retry.by === null ? "A user" : <Person author={retry.by} />} requested that{" "}
-        <Ago time={retry.requestedAt} />
-        {retry.reason && <Text text={` (${retry.reason})`} />}.{" "}
-        {button({ kind: "withdraw", tick: retry.tick }, "Withdraw", "Withdraw the request")}
-        <Waiting job={job} request={retry} />
-      </>
+    "Last success": succeededAt ? (
+      <Ago time={succeededAt} />
+    ) : (
+      <span class="soft">none recorded</span>
     ),
     Schedule: <Schedule job={job} />,
     "Next tick": schedule && !paused && <Tick tick={schedule.nextTick} />,
@@ -154,27 +145,85 @@ function Facts({ job, button }: { readonly job: Job; readonly button: Button }) 
   );
 }
 
-/** Why a requested run has not started. */
-function Waiting(props: { readonly job: Job; readonly request: NonNullable<Job["retry"]> }) {
-  const { job, request } = props;
-  if (job.paused && !request.triggered) return <p>It waits for the end of the pause.</p>;
-  if (job.runs.some(({ outcome }) => outcome === "running"))
-    return <p>It waits for the run in progress.</p>;
+function Requests({ job, button }: { readonly job: Job; readonly button: Button }) {
+  const requests = requestsOf(job);
+  if (requests.length === 0) return null;
+  const isRunning = runningOf(job) !== undefined;
+  const next = requests.find(({ waitMs }) => waitMs === 0);
+  const stateOf = (request: JobRequest) => {
+    const { waitMs, dueAt } = request;
+    if (waitMs === null) return "the end of the pause";
+    if (waitMs > 0) return <time dateTime={dueAt}>{moment(dueAt)}</time>;
+    if (isRunning) return "the run in progress";
+    return request === next ? "a scheduler" : "the runs above";
+  };
+  return (
+    <section class="part">
+      <h2>Waiting runs</h2>
+      <Table
+        label="Waiting runs"
+        items={requests}
+        keyOf={({ tick }) => tick}
+        columns={{
+          Tick: (request) => <Attempt of={request} />,
+          Requested: (request) => <Requester request={request} />,
+          "Waits for": (request) => (
+            <>
+              {stateOf(request)}
+              {request.kind === "automatic" && !request.triggered && (
+                <Detail>A later tick that starts first withdraws it.</Detail>
+              )}
+            </>
+          ),
+        }}
+        actions={({ tick }) =>
+          button({ kind: "withdraw", tick }, "Withdraw", `Withdraw tick ${tickText(tick)}`)
+        }
+      />
+      {!isRunning && next !== undefined && next.kind !== "automatic" && (
+        <>
+          <p>
+            A scheduler starts the next run, and so does the next call from crontab or a CronJob. To
+            run it now:
+          </p>
+          <pre>{`keyhold job once ${quoted(job.name)} --tick ${tickText(next.tick)} --no-rerun -- PROGRAM`}</pre>
+        </>
+      )}
+    </section>
+  );
+}
+
+function Requester({ request }: { readonly request: JobRequest }) {
+  const { kind, by, requestedAt, reason } = request;
+  if (kind === "automatic") return <>automatically</>;
   return (
     <>
-      <p>
-        It waits for a scheduler, or for the next call from crontab or a CronJob. To run it now:
-      </p>
-      <pre>{`keyhold job once ${quoted(job.name)} --tick ${tickText(request.tick)} -- PROGRAM`}</pre>
+      by {by === null ? "a user" : <Person author={by} />} <Ago time={requestedAt} />
+      {reason && (
+        <Detail>
+          <Text text={reason} />
+        </Detail>
+      )}
+    </>
+  );
+}
+
+function Attempt({ of }: { readonly of: JobRequest | JobRunRecord }) {
+  return (
+    <>
+      <Tick tick={of.tick} />
+      {of.triggered && <Detail>triggered</Detail>}
+      {of.attempt > 1 && <Detail>attempt {of.attempt}</Detail>}
     </>
   );
 }
 
 function Runs({ job, button }: { readonly job: Job; readonly button: Button }) {
-  // Runs come newest first, and only a tick's latest attempt counts.
+  // Runs come newest first, and only a tick's latest attempt counts. A retry ends the delay of an
+  // automatic attempt.
   const mayRetry = (run: JobRunRecord) =>
     isRetryable(run) &&
-    run.tick !== job.retry?.tick &&
+    !requestsOf(job).some(({ kind, tick }) => tick === run.tick && kind !== "automatic") &&
     run === job.runs.find(({ tick }) => tick === run.tick);
   return (
     <section class="part">
@@ -187,13 +236,7 @@ function Runs({ job, button }: { readonly job: Job; readonly button: Button }) {
           items={job.runs}
           keyOf={({ fence }) => fence}
           columns={{
-            Tick: ({ tick, attempt, triggered }) => (
-              <>
-                <Tick tick={tick} />
-                {triggered && <Detail>triggered</Detail>}
-                {attempt > 1 && <Detail>attempt {attempt}</Detail>}
-              </>
-            ),
+            Tick: (run) => <Attempt of={run} />,
             Outcome: (run) => (
               <>
                 <Outcome run={run} />

@@ -1,7 +1,7 @@
 import type { Job } from "../../../openapi/client/index.ts";
 import { base, client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
-import { Loading } from "../design/labels.tsx";
+import { Ago, Loading } from "../design/labels.tsx";
 import { Detail, Table } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
 import { Pager, Search } from "../paging.tsx";
@@ -62,7 +62,7 @@ function JobList() {
 
 function NoJobs({ isAll }: { readonly isAll: boolean }) {
   return isAll ? (
-    <Empty command="keyhold job run reports/nightly --cron '0 3 * * *' -- node report.js">
+    <Empty command="keyhold job run reports/nightly --cron '0 3 * * *' --retry-attempts 3 -- node report.js">
       No jobs. Schedule a command:
     </Empty>
   ) : (
@@ -104,6 +104,8 @@ function JobTable({ jobs }: { readonly jobs: readonly Job[] }) {
               </Detail>
             </>
           ),
+        "Last success": ({ succeededAt }) =>
+          succeededAt ? <Ago time={succeededAt} /> : <span class="soft">–</span>,
         "Next tick": ({ schedule, paused }) =>
           schedule === null || paused ? (
             <span class="soft">–</span>

@@ -1,4 +1,4 @@
-import type { Job, JobRunRecord } from "../../../openapi/client/index.ts";
+import type { Job, JobRequest, JobRunRecord } from "../../../openapi/client/index.ts";
 import { isTime, tickText } from "../../../src/base/tick-text.ts";
 import { outcomeText } from "../../../src/isomorphic/doctor/jobs.ts";
 import { Badge } from "../design/labels.tsx";
@@ -6,7 +6,14 @@ import { Detail } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
 import { moment } from "../words.ts";
 
-export function Health({ job: { health, paused, retry } }: { readonly job: Job }) {
+/** During an upgrade, a load balancer may reach a node that does not send `requests`. */
+export function requestsOf({ requests = [] }: Job): readonly JobRequest[] {
+  return requests;
+}
+
+export function Health({ job }: { readonly job: Job }) {
+  const { health, paused } = job;
+  const { length: waiting } = requestsOf(job);
   return (
     <>
       {health !== "ok" && <Badge tone="bad">{health}</Badge>}
@@ -15,7 +22,9 @@ export function Health({ job: { health, paused, retry } }: { readonly job: Job }
       ) : (
         health === "ok" && <Badge tone="good">healthy</Badge>
       )}
-      {retry !== null && <Badge tone="warn">{retry.triggered ? "run" : "retry"} requested</Badge>}
+      {waiting > 0 && (
+        <Badge tone="warn">{waiting === 1 ? "1 run waits" : `${waiting} runs wait`}</Badge>
+      )}
     </>
   );
 }

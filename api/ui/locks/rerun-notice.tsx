@@ -10,11 +10,10 @@ export function RerunNotice({ name, fence }: { readonly name: string; readonly f
   return (
     <p class="notice caution" role="status">
       <span>
-        This hold is a run of a job.{" "}
-        {run.triggered
-          ? "It was triggered, so it does not start again, but a break makes the job count as failing. "
-          : "After a break, its tick starts again, unless reruns are turned off. "}
-        To stop it, <a href={linkTo("jobs", name)}>cancel the run</a> instead.
+        This hold is a run of a job. A break interrupts it, and the next run does not wait for it to
+        stop. If the job has <code>rerun</code> or <code>retry</code> and an attempt is left, its
+        tick starts again. Otherwise the job counts as failing. To stop it,{" "}
+        <a href={linkTo("jobs", name)}>cancel the run</a> instead.
       </span>
     </p>
   );

@@ -44,8 +44,15 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await run("shop/report", 1_767_578_400_000, undefined, { schedule });
     const page = await site.open("admin", "jobs?q=shop/");
     await expectRows(page, "Jobs", [
-      [name, "failing", "set by the caller", "failedtick 2", "–"],
-      ["shop/report", "healthy", "0 3 * * * Europe/Berlin", any, expect.stringContaining("2100")],
+      [name, "failing", "set by the caller", "failedtick 2", "just now", "–"],
+      [
+        "shop/report",
+        "healthy",
+        "0 3 * * * Europe/Berlin",
+        any,
+        "just now",
+        expect.stringContaining("2100"),
+      ],
     ]);
     await checkLooks(page, "jobs");
 
@@ -56,8 +63,11 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     ]);
     await button(page, "Retry tick 2").press("Enter");
     await button(page, "Request retry").press("Enter");
-    await page.getByText("It waits for a scheduler").waitFor();
-    expect((await send("GET", name, "")).retry).toMatchObject({ tick: 2 });
+    await expectRows(page, "Waiting runs", [
+      ["2attempt 2", "by admin just now", "a scheduler", "Withdraw"],
+    ]);
+    await page.getByText("--tick 2 --no-rerun -- PROGRAM").waitFor();
+    expect((await send("GET", name, "")).requests).toMatchObject([{ kind: "retry", tick: 2 }]);
     await checkLooks(page, "job");
     await run(name, 2);
     await page.getByText("healthy", { exact: true }).waitFor();
@@ -86,7 +96,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await begin(name, 1_767_582_000_000);
     const page = await site.open("admin", `jobs/${name}`);
     await button(page, "Cancel run").click();
-    await page.getByText("Later ticks still start").waitFor();
+    await page.getByText("Later ticks and waiting runs still start").waitFor();
     await checkLooks(page, "job-cancel");
     await button(page, "Keep run").click();
 
@@ -99,19 +109,23 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
       [any, "succeeded", any, any, "web-1", ""],
     ]);
     await confirm(page, "Trigger", "Trigger run", "a test");
-    await page.getByText("It waits for a scheduler").waitFor();
-    expect((await send("GET", name, "")).retry).toMatchObject({
-      triggered: true,
-      reason: "a test",
-    });
+    await expectRows(page, "Waiting runs", [
+      [any, "by admin just nowa test", "a scheduler", "Withdraw"],
+    ]);
+    const { requests } = await send("GET", name, "");
+    expect(requests).toMatchObject([{ kind: "trigger", reason: "a test" }]);
     await checkLooks(page, "job-paused");
-    await confirm(page, "Withdraw the request", "Withdraw request");
+    await confirm(
+      page,
+      `Withdraw tick ${new Date(requests[0].tick).toISOString()}`,
+      "Withdraw request",
+    );
     await page.getByText("Withdrew the request.").waitFor();
-    expect((await send("GET", name, "")).retry).toBe(null);
+    expect((await send("GET", name, "")).requests).toEqual([]);
 
     const list = await site.open("admin", "jobs?q=ops/");
     await expectRows(list, "Jobs", [
-      [name, `pausedPaused by admin just now: ${reason}`, any, any, "–"],
+      [name, `pausedPaused by admin just now: ${reason}`, any, any, any, "–"],
     ]);
     await checkLooks(list, "jobs-paused");
     const home = await site.open("admin", "home");
@@ -123,6 +137,60 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     expect(await send("GET", name, "")).not.toHaveProperty("paused");
     const audit = await site.open("admin", "admin/audit?action=jobCancelled");
     await audit.getByText("Tick and reason: 2026-01-05T03:00:00Z, wrong rows").waitFor();
+  });
+
+  test("shows every waiting run in order with what it waits for, and changes only the chosen one", async () => {
+    const name = "queue";
+    await run(name, 1, "no route to host");
+    await run(name, 2, "no route to host", { retry: { attempts: 3, delayMs: 3_600_000 } });
+    await send("POST", name, "/retry", { tick: 1 });
+    const trigger = await send("POST", name, "/trigger", { reason: hostile });
+    const page = await site.open("admin", `jobs/${name}`);
+    const overtaken = "A later tick that starts first withdraws it.";
+    const expectWaits = (automatic: unknown, retry: string, triggered: string) =>
+      expectRows(page, "Waiting runs", [
+        ["2attempt 2", "automatically", automatic, "Withdraw"],
+        ["1attempt 2", "by admin just now", retry, "Withdraw"],
+        [expect.stringMatching(/triggered$/), `by admin just now${hostile}`, triggered, "Withdraw"],
+      ]);
+    await expectWaits(expect.stringContaining(overtaken), "a scheduler", "the runs above");
+    const { dueAt } = (await send("GET", name, "")).requests[0];
+    await page.locator(`td time[datetime="${dueAt}"]`).waitFor();
+    await page.getByText("3 runs wait").waitFor();
+    await page.getByText("none recorded").waitFor();
+    expect(await button(page, "Retry tick 1").count()).toBe(0);
+    await checkLooks(page, "job-queue");
+
+    await send("POST", name, "/pause", {});
+    const held = "the end of the pause";
+    await expectWaits(held + overtaken, held, held);
+    expect(await page.getByText("To run it now").count()).toBe(0);
+    await send("POST", name, "/resume", {});
+
+    await confirm(page, "Withdraw tick 1", "Withdraw request");
+    const { fence } = await begin(name, trigger.tick);
+    await button(page, "Retry tick 2").click();
+    await page.getByText("This replaces the automatic attempt").waitFor();
+    await button(page, "Request retry").click();
+    await expectRows(page, "Waiting runs", [
+      ["2attempt 2", "by admin just now", "the run in progress", "Withdraw"],
+    ]);
+
+    await send("POST", name, "/finish", { fence, outcome: "succeeded" });
+    const { succeededAt } = await send("GET", name, "");
+    await page.locator(`dd time[datetime="${succeededAt}"]`).waitFor();
+  });
+
+  test("stops the rerun of an interrupted run by withdrawing it", async () => {
+    await send("POST", "crashed", "/start", { tick: 1, ttlMs: 600_000, rerun: true });
+    const request = { method: "DELETE", path: "/v1/locks/crashed" };
+    expect((await sendAs(site.api.on, site.api.admin, request)).status).toBe(200);
+    const page = await site.open("admin", "jobs/crashed");
+    await button(page, "Withdraw tick 1").click();
+    await page.getByText("No further attempt follows").waitFor();
+    await button(page, "Withdraw request").click();
+    await page.getByText("failing", { exact: true }).waitFor();
+    expect(await button(page, "Cancel run").count()).toBe(0);
   });
 
   test("does not cancel the successor of the run that its dialog shows", async () => {
@@ -161,7 +229,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await page.getByText("Paused the job.").waitFor();
   });
 
-  test("warns that a broken run starts again, and leads to its cancellation", async () => {
+  test("warns that a broken run can start again, and leads to its cancellation", async () => {
     await begin("stuck", 1);
     const page = await site.open("admin", "locks/stuck");
     await button(page, "Break").click();
@@ -181,7 +249,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
       "t",
     );
     const page = await site.openWith(token, "jobs");
-    await expectRows(page, "Jobs", [["team/sync", "failing", any, any, any]]);
+    await expectRows(page, "Jobs", [["team/sync", "failing", any, any, "–", any]]);
     await page.getByRole("link", { name: "team/sync" }).click();
     await page.getByText("You need break permission on the lock team/sync").waitFor();
     for (const name of ["Pause", "Trigger", "Remove", "Retry tick 1"])
