@@ -183,7 +183,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
 
   test("stops the rerun of an interrupted run by withdrawing it", async () => {
     await send("POST", "crashed", "/start", { tick: 1, ttlMs: 600_000, rerun: true });
-    const request = { method: "DELETE", path: "/v1/locks/crashed" };
+    const request = { method: "DELETE", path: "/v1/locks/crashed/holder" };
     expect((await sendAs(site.api.on, site.api.admin, request)).status).toBe(200);
     const page = await site.open("admin", "jobs/crashed");
     await button(page, "Withdraw tick 1").click();

@@ -201,7 +201,7 @@ describe("on a cluster", () => {
     ["audit --action jobRetried", /purge {2}(details: )?2026-01-05T00:00:00Z/],
     [
       "job once purge --rerun --tick 2026-02-01 -- false",
-      /purge is skipped, because the job\s+was paused/,
+      /purge cannot start, because the job\s+was paused/,
     ],
     ["doctor", /^warning {2}the job ledger is failing\n {9}Action: .*\n {9}\S/m],
   ] as const)("%s fits 80 columns", async ([command, shown], context) => {
