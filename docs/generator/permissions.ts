@@ -41,7 +41,8 @@ The web console's files need no token, nor do \`/health\`, \`/version\` and sign
 Some operations require more, depending on what they name:
 
 - "Any token" operations are authorized item by item, or act on something that the caller owns. Another principal's lease needs
-  \`read:lease\` to see it, and \`manage:lease\` to use it.
+  \`read:lease\` to see it, and \`manage:lease\` to use it. A lease without a principal has
+  [its own rule](../operations/authentication.md#turn-on-authentication).
 - The list of clients shows a watch only for the keys on which the caller has \`read:config\`. Addresses, principals, token IDs and
   clients without such a watch need \`read:identity\`.
 - The metrics name a job only if the caller has \`read:lock\` on it.

@@ -68,6 +68,11 @@ test.each(Object.keys(endings))(
       async () => (await statusOf(successor.token)) === 401,
     );
 
+    const metrics = await fetch(`${node.apiUrl}/metrics`, {
+      headers: { authorization: `Bearer ${jwt}` },
+    });
+    expect(await metrics.text()).toContain("\nkeyhold_tokens_expiring 1\n");
+
     const expectIgnored = async (started: TestNode) => {
       await until("the node ignores the file", 60_000, () =>
         started.lastOutput.includes("KEYHOLD_ADMIN_TOKEN_FILE is ignored"),

@@ -9,16 +9,20 @@ import { keyringOf, newKey } from "../../src/security/encryption.ts";
 import { projectRoot } from "../kit/project-root.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
-import { get, tlsSettings } from "../kit/tls-files.ts";
+import { tlsSettings } from "../kit/tls-files.ts";
 import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
 import { provider, rules } from "../src/security/jwt/provider.ts";
 import { forever, lacksSlowSystem, SlowSystem } from "../src/system/slow-system.ts";
 import { call, RotatingCaller } from "./rest.ts";
 
+/** A node without authentication ignores it. */
+const token = `khk_first_${"a".repeat(43)}`;
+const headers = { authorization: `Bearer ${token}` };
+
 async function put(node: TestNode, key = "probe", json: unknown = Math.random()): Promise<void> {
   const reply = await new RotatingCaller([node.apiUrl], 0).repeat(
-    { method: "PUT", path: `/v1/config/${key}`, json },
+    { method: "PUT", path: `/v1/config/${key}`, json, headers },
     30_000,
   );
   expect([200, 201]).toContain(reply.status);
@@ -146,6 +150,7 @@ describe.skipIf(lacksSlowSystem())(
       mount = join(system.directory, "mount");
       mkdirSync(join(mount, "backups"), { recursive: true });
       setKeys(key);
+      writeFileSync(join(system.directory, "token"), token);
       writeFileSync(join(mount, "jwks.json"), provider.jwks);
       const certificates = Object.entries(await tlsSettings(mount, "n1")).filter(
         ([name]) => !name.includes("_API_"),
@@ -153,6 +158,8 @@ describe.skipIf(lacksSlowSystem())(
       const environment = {
         ...system.environment,
         ...Object.fromEntries(certificates),
+        KEYHOLD_AUTH: "required",
+        KEYHOLD_ADMIN_TOKEN_FILE: join(system.directory, "token"),
         KEYHOLD_JWT_ISSUER: rules.issuer,
         KEYHOLD_JWT_AUDIENCE: rules.audience,
         KEYHOLD_JWT_KEYS: join(mount, "jwks.json"),
@@ -162,6 +169,7 @@ describe.skipIf(lacksSlowSystem())(
       };
       cluster = await TestCluster.start({ nodes: 1, environment });
       [node] = cluster.nodes;
+      await until(async () => (await fetch(`${node.apiUrl}/v1/cluster`, { headers })).ok);
     });
     beforeEach(() => system.clear());
     afterAll(async () => {
@@ -194,7 +202,7 @@ describe.skipIf(lacksSlowSystem())(
         } as const;
         const checked = call(node.apiUrl, {
           ...request,
-          headers: { "keyhold-timeout-ms": "1000" },
+          headers: { ...headers, "keyhold-timeout-ms": "1000" },
         });
         await put(node, "unchecked");
         expect(await checked).toMatchObject({ status: 503, body: { code: "overloaded" } });
@@ -213,7 +221,7 @@ describe.skipIf(lacksSlowSystem())(
         () => files.every((file) => system.held(file) > 0) || undefined,
       );
       await put(node);
-      expect((await get(`${node.apiUrl}/metrics`))?.text).toContain(
+      expect(await (await fetch(`${node.apiUrl}/metrics`, { headers })).text()).toContain(
         "keyhold_logger_dropped_lines_total 0",
       );
       const before = new Set(readdirSync(join(mount, "backups")));
