@@ -237,7 +237,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
       const shown = await output(line);
       expect([shown.includes("********"), shown.includes("hunter")], line).toEqual([true, false]);
     }
-    for (const line of ["ls prod/web/ --reveal", `get ${key}`, "export prod/web/"])
+    for (const line of ["ls prod/web/ --reveal", `get ${key}`, "export prod/web/ --reveal"])
       expect(await output(line), line).toContain("hunter2");
     for (const left of ["_policies/prod/", `_staged/${key}`])
       unwrap(await admin.config.delete(left));
