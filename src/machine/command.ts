@@ -622,7 +622,7 @@ export type CommandResults = {
     readonly retryInMs?: number;
   };
   readonly jobRetry: { readonly tick: number };
-  readonly jobDelete: { readonly legacyKey: string | null };
+  readonly jobDelete: { readonly legacyKey: string | null; readonly withdrawn?: readonly number[] };
   /** `changed` is false if the job was already in the requested state. */
   readonly jobPause: { readonly changed: boolean; readonly paused: JobPause };
   readonly jobResume: { readonly changed: boolean };

@@ -79,7 +79,7 @@ export const batchCommandsMax = 32;
  * expiry exceeds it.
  */
 export const batchWorkMax = 1_024;
-/** Records of jobs. Each takes up to 24 KiB, and the leader reads all of them for its metrics. */
+/** Records of jobs. Each takes up to 48 KiB, and the leader reads all of them for its metrics. */
 export const jobsMax = 2_000;
 /** Runs that a job keeps. */
 export const jobRunsMax = 10;

@@ -14,6 +14,7 @@ import {
   type JobOutcome,
   type JobRunOptions,
   jobDefaults,
+  supervised,
 } from "./options.ts";
 import { isInPause, pauseTextOf } from "./pauses.ts";
 import { renewalCheck } from "./renewal-check.ts";
@@ -45,12 +46,14 @@ export async function runOnce<Value>(
       ? runner.error("tick_taken", tick, offScheduleText(timetable, nowMs))
       : undefined;
 
-  const { controller, unlink } = linkedController([transport.closed, options.signal]);
+  const stopping = (options as { readonly [supervised]?: AbortSignal })[supervised];
+  const { controller, unlink } = linkedController([transport.closed, options.signal, stopping]);
   const follower = new JobFollower(transport, name);
   const halt = controller.signal;
   try {
+    const nextTick = timetable?.after(tick) ?? Number.POSITIVE_INFINITY;
     const call = { transport, name, options, runner, follower, halt };
-    return await settleTick({ ...call, tick, lateMs, offSchedule });
+    return await settleTick({ ...call, tick, nextTick, lateMs, offSchedule });
   } finally {
     follower.close();
     unlink();
@@ -65,6 +68,7 @@ type OneShot<Value> = {
   readonly follower: JobFollower;
   readonly halt: AbortSignal;
   readonly tick: number;
+  readonly nextTick: number;
   readonly lateMs: number;
   /** The error if the call is so late that its tick should not be done yet. */
   readonly offSchedule: JobError | undefined;
@@ -88,6 +92,7 @@ async function settleTick<Value>(
   const tried = new Set([tick]);
   /** The error of this call's last attempt, while it waits for the next. */
   let lastFailure: JobError | undefined;
+  let ownFence: number | undefined;
   /** The last run of this tick that was seen to have failed. */
   let endedFence: number | undefined;
   let { offSchedule } = call;
@@ -114,16 +119,22 @@ async function settleTick<Value>(
       (one) => one.waitMs === 0 && !tried.has(one.tick) && (one.triggered || one.tick < tick),
     );
     if (other !== undefined && running === undefined) {
-      tried.add(other.tick);
       const outcome = await runner.take(other.tick, record);
+      if (outcome.kind === "blocked" && waitedMs() < Math.max(waitMs, briefHoldMs)) {
+        await pause(clock, pollPauseMs(waitedMs()), halt);
+        continue;
+      }
+      tried.add(other.tick);
+      if (outcome.kind === "ran") beganMs = clock.monotonicMs();
       if (outcome.kind === "ran" && !outcome.result.ok) warn?.(logTextOf(outcome.result.error));
-      beganMs = clock.monotonicMs();
       continue;
     }
+    // A CronJob may not start its next call while this one lasts.
     const request = requests.find((one) => one.tick === tick);
-    if (request?.waitMs) {
-      const dueMs = clock.monotonicMs() + request.waitMs;
-      await follower.wait(pollPauseMs(request.waitMs), () => dueMs - clock.monotonicMs(), halt);
+    const dueInMs = request?.waitMs ?? 0;
+    if (dueInMs > 0 && options.retry && momentOf(clock).wallTimeMs + dueInMs < call.nextTick) {
+      const dueMs = clock.monotonicMs() + dueInMs;
+      await follower.wait(pollPauseMs(dueInMs), () => dueMs - clock.monotonicMs(), halt);
       beganMs = clock.monotonicMs();
       continue;
     }
@@ -146,6 +157,7 @@ async function settleTick<Value>(
       const isRetried = !result.ok && options.retry && result.error.retryInMs !== undefined;
       if (!isRetried || halt.aborted) return result;
       lastFailure = result.error;
+      ownFence = outcome.fence;
       offSchedule = undefined;
       warn?.(logTextOf(lastFailure));
       continue;
@@ -175,7 +187,8 @@ async function settleTick<Value>(
         // The run may have ended since the read, or the leader's clock may be behind this node's.
         const isNews = record && own?.outcome !== run?.outcome && run?.fence !== endedFence;
         endedFence = run?.fence;
-        if (options.rerun === false || !(isNews || request !== undefined)) return err(failure);
+        if (options.rerun === false || !(isNews || request?.waitMs === 0))
+          return err(run?.fence === ownFence ? (lastFailure ?? failure) : failure);
         if (!isNews) await pause(clock, skewPauseMs, halt);
         continue;
       }

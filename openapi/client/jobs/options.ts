@@ -10,7 +10,10 @@ export const jobDefaults = { ttlMs: 15_000, graceMs: 5_000, retryDelayMs: 10_000
 export const repeatChoice =
   "a crash or a deploy can interrupt a run, and only you know whether repeating its work is safe";
 
-/** Marks a job that ends its own work after `graceMs`, so its lock stays held until it returns. */
+/**
+ * An option of the CLI, which ends its program itself after `graceMs`, so the lock stays held until
+ * the job returns. Its value is a signal after which a call starts no further run.
+ */
 export const supervised = Symbol("supervised");
 
 /** What a job is told about its run. */

@@ -209,10 +209,12 @@ class Scheduler<Value> {
     if (due === undefined) return running === undefined ? "idle" : "following";
 
     const lateMs = this.#nowMs() - due;
-    if (!record?.runs.some(({ tick }) => tick === due)) {
+    const hasRun = record?.runs.some(({ tick }) => tick === due) === true;
+    // `locks.once` records no due time, so a start must move that past its tick.
+    if (!hasRun || (record?.schedule?.nextTick ?? due + 1) <= due) {
       // The start of a skipped tick is rejected, and records when the next one is due.
       const isSkipped = isInPause(record, due);
-      if (options.catchUp === false && lateMs > punctualMs && !isSkipped) {
+      if (options.catchUp === false && lateMs > punctualMs && !isSkipped && !hasRun) {
         this.#report(runner.tooLate(due));
       } else {
         // A start could overtake the rerun of a run that was just handed over. But only the

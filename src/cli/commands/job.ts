@@ -347,8 +347,9 @@ function linesOf(job: Job): readonly Block[] {
 async function remove({ client, print }: Session<object>, name: string): Promise<Exit> {
   const removed = await client.jobs.remove(name);
   if (!removed.ok) return failWith(name, removed.error);
-  const { legacyKey } = removed.value;
+  const { legacyKey, withdrawn = [] } = removed.value;
   await print({ data: removed.value, raw: name, human: `deleted the job ${name}` });
+  for (const tick of withdrawn) say(`The requested run of tick ${tickText(tick)} will not start.`);
   say("A scheduler that is still running creates it again at its next tick.");
   if (legacyKey !== null)
     say(

@@ -227,7 +227,7 @@ class Runner {
       catchUp,
       signal: this.#handOver.signal,
       graceMs: grace,
-      [supervised]: true,
+      [supervised]: this.stopping,
     };
   }
 

@@ -4,7 +4,7 @@
 import { tickText } from "../../base/tick-text.ts";
 import { toIsoTime } from "./iso-time.ts";
 import { readLegacyKey } from "./legacy-key.ts";
-import { type JobState, newestOf, viewRun } from "./runs.ts";
+import { type JobState, viewRun } from "./runs.ts";
 import { caughtUp, lastRuns, waitMsOf } from "./transitions.ts";
 import type { Job, JobHealth, JobRecord, JobView, RequestView, RunView } from "./types.ts";
 import { migrated } from "./version-14.ts";
@@ -80,9 +80,8 @@ function healthOf(facts: Facts, nowMs: number): JobHealth {
     };
 
   // A job stays failing while its next run is in progress, so that its alert does not flap.
-  const ended = newestOf(runs.filter((run) => isFinal(run, facts)));
-  if (ended === undefined || ended.outcome === "succeeded")
-    return { health: "ok", healthDetail: null };
+  const { failure } = facts;
+  if (failure === null) return { health: "ok", healthDetail: null };
   const remedy = paused ? "trigger a run or resume the job" : "retry it or wait for the next tick";
   const advice =
     running === undefined
@@ -90,19 +89,8 @@ function healthOf(facts: Facts, nowMs: number): JobHealth {
       : `Attempt ${running.attempt} of tick ${tickText(running.tick)} is running now.`;
   return {
     health: "failing",
-    healthDetail: `The run that started at ${toIsoTime(ended.startedAtMs)} ${outcomeTexts[ended.outcome]}. ${advice}`,
+    healthDetail: `The run that started at ${toIsoTime(failure.startedAtMs)} ${outcomeTexts[failure.outcome]}. ${advice}`,
   };
-}
-
-/**
- * Whether a run has ended, and no automatic attempt follows it. An operator who cancels a tick needs
- * no alert about it.
- */
-function isFinal({ tick, outcome }: RunView, { runs, requests, current }: Facts): boolean {
-  if (outcome === "running" || runs.find((one) => one.tick === tick)?.cancelled) return false;
-  if (outcome === "succeeded") return true;
-  if (current?.tick === tick && current.failures !== undefined) return false;
-  return !requests.some((one) => one.kind === "automatic" && one.tick === tick);
 }
 
 const never = Number.POSITIVE_INFINITY;

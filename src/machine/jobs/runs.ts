@@ -6,7 +6,7 @@ import { liveLease } from "../leases/due.ts";
 import { jobErrorBytesMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
 import type { TableReader } from "../state/tables.ts";
-import type { RunRecord, RunView } from "./types.ts";
+import type { Failure, RunRecord, RunView } from "./types.ts";
 
 /** The tables, and the time that decides which leases have expired. */
 export type JobState = {
@@ -55,6 +55,10 @@ export function successesFirst(runs: readonly RunRecord[]): readonly RunRecord[]
 
 export function hasSucceeded(run: RunRecord | undefined): boolean {
   return run?.end?.outcome === "succeeded";
+}
+
+export function failureOf({ tick, startedAtMs, end }: RunRecord): Failure {
+  return { tick, startedAtMs, outcome: end?.outcome ?? "interrupted" };
 }
 
 export function outcomeOf(state: JobState, name: string, run: RunRecord): RunView["outcome"] {

@@ -4,7 +4,14 @@
 
 import { jobAttemptsMax, jobRetryDelayMsMax, jobRunsMax } from "../limits.ts";
 import { readLock } from "../locks/locks.ts";
-import { hasSucceeded, type JobState, outcomeOf, runOf, successesFirst } from "./runs.ts";
+import {
+  failureOf,
+  hasSucceeded,
+  type JobState,
+  outcomeOf,
+  runOf,
+  successesFirst,
+} from "./runs.ts";
 import type { Job, RunRecord, RunRequest } from "./types.ts";
 
 export const emptyJob: Job = {
@@ -17,6 +24,7 @@ export const emptyJob: Job = {
   triggers: null,
   runs: [],
   succeededAtMs: null,
+  failure: null,
 };
 
 /** Ends the current run if it has lost the lock, or was cancelled and has had its time to stop. */
@@ -32,17 +40,42 @@ export function caughtUp(state: JobState, name: string, job: Job): Job {
 }
 
 /** A new highest tick also ends the automatic attempts of the earlier scheduled ones. */
-export function started(job: Job, run: RunRecord): Job {
-  const { highest } = job;
+export function started(before: Job, run: RunRecord): Job {
+  const { highest } = before;
   const isNew = !run.triggered && (highest === null || run.tick > highest.tick);
   const isHighest = isNew || (!run.triggered && run.tick === highest?.tick);
+  const job = isNew ? withoutRequests(before, isOvertaken) : before;
   return {
     ...job,
     highest: isHighest ? run : highest,
     current: run,
-    requests: job.requests.filter((one) => one.tick !== run.tick && !(isNew && isOvertaken(one))),
+    requests: job.requests.filter(({ tick }) => tick !== run.tick),
     blocked: isNew ? null : job.blocked,
   };
+}
+
+/** Withdraws requests. The ticks that were to be repeated are thereby given up. */
+export function withoutRequests(before: Job, isMeant: (request: RunRequest) => boolean): Job {
+  let job = { ...before, requests: before.requests.filter((one) => !isMeant(one)) } as Job;
+  for (const { tick } of before.requests.filter(isMeant)) {
+    const run = deciderOf(before, tick);
+    if (run !== undefined) job = settled(job, run);
+  }
+  return job;
+}
+
+/**
+ * Notes how a tick has ended, for the job's health. The repetition of an old tick says nothing of
+ * the newer ones, and an operator who cancels a run needs no alert about it.
+ */
+function settled(job: Job, run: RunRecord): Job {
+  const { failure, highest } = job;
+  const isNewest =
+    (run.triggered || run.tick === highest?.tick) && run.startedAtMs >= (failure?.startedAtMs ?? 0);
+  if (run.end?.cancelled || !(isNewest || run.tick === failure?.tick)) return job;
+  const isDone = hasSucceeded(deciderOf(job, run.tick));
+  if (isDone && !hasSucceeded(run)) return job;
+  return { ...job, failure: isDone ? null : failureOf(run) };
 }
 
 export function isOvertaken({ kind, triggered }: RunRequest): boolean {
@@ -56,23 +89,34 @@ export function isOvertaken({ kind, triggered }: RunRequest): boolean {
  */
 export function ended(before: Job, run: RunRecord): Job {
   const isCurrent = before.current?.fence === run.fence;
-  const job = replaced(before, run);
-  const runs = successesFirst(isCurrent ? [run, ...job.runs] : job.runs).slice(0, jobRunsMax);
-  const current = isCurrent ? null : job.current;
-  if (hasSucceeded(run))
-    return {
-      ...job,
-      runs,
-      highest: job.highest?.tick === run.tick ? run : job.highest,
-      // The tick is done, so no attempt follows the one that has replaced this run.
-      current: current?.tick === run.tick ? withoutTerms(current) : current,
-      requests: job.requests.filter(({ tick }) => tick !== run.tick),
-      succeededAtMs: run.end?.atMs ?? null,
-    };
+  const known = replaced(before, run);
+  const runs = successesFirst(isCurrent ? [run, ...known.runs] : known.runs);
+  const job = { ...known, runs, current: isCurrent ? null : known.current };
+  if (hasSucceeded(run)) return trimmed(settled(succeeded(job, run), run));
 
   const requests = job.requests.filter((one) => !followsFrom(one, run));
-  const next = isCurrent || requests.length < job.requests.length ? attemptAfter(run) : undefined;
-  return { ...job, runs, current, requests: next === undefined ? requests : [...requests, next] };
+  const isUndecided = isCurrent || requests.length < job.requests.length;
+  const next = isUndecided ? attemptAfter(run) : undefined;
+  if (next !== undefined) return trimmed({ ...job, requests: [...requests, next] });
+  const isFinal = isUndecided || job.failure?.tick === run.tick;
+  return trimmed(isFinal ? settled({ ...job, requests }, run) : job);
+}
+
+function succeeded(job: Job, run: RunRecord): Job {
+  const { highest, current } = job;
+  return {
+    ...job,
+    highest: highest?.tick === run.tick ? run : highest,
+    // The tick is done, so no attempt follows the one that has replaced this run.
+    current: current?.tick === run.tick ? withoutTerms(current) : current,
+    requests: job.requests.filter(({ tick }) => tick !== run.tick),
+    succeededAtMs: run.end?.atMs ?? null,
+  };
+}
+
+function trimmed(job: Job): Job {
+  const awaited = new Set(job.requests.map(({ tick }) => runOf(job.runs, tick)));
+  return { ...job, runs: job.runs.filter((run, at) => at < jobRunsMax || awaited.has(run)) };
 }
 
 /** Replaces the run that has the same fence, wherever the record has it. */
@@ -94,8 +138,11 @@ function followsFrom({ kind, tick, attempt }: RunRequest, run: RunRecord): boole
   return kind === "automatic" && tick === run.tick && attempt === run.attempt + 1;
 }
 
+/** Only a caller that allows repeats takes such an attempt. */
+const attemptsIfUnknown = 3;
+
 function attemptAfter(run: RunRecord): RunRequest | undefined {
-  const { tick, attempt, triggered, retry, attemptsMax = 1, end } = run;
+  const { tick, attempt, triggered, retry, attemptsMax = attemptsIfUnknown, end } = run;
   if (end?.cancelled || attempt >= jobAttemptsMax) return undefined;
   const isInterrupted = end === null || end.outcome === "interrupted";
   // No entry says when a runner crashed, so that delay counts from its start.
@@ -124,8 +171,10 @@ export function waitMsOf({ paused }: Job, request: RunRequest, nowMs: number): n
 }
 
 /** The run that decides the state of a tick, if the record still has one. */
-export function deciderOf(job: Job, tick: number): RunRecord | undefined {
-  return job.highest?.tick === tick ? job.highest : runOf(lastRuns(job), tick);
+export function deciderOf({ highest, current, runs }: Job, tick: number): RunRecord | undefined {
+  if (highest?.tick === tick) return highest;
+  const before = runOf(runs, tick);
+  return current?.tick === tick && !hasSucceeded(before) ? current : before;
 }
 
 /** The runs that a reader sees: the last ones, and that of the highest tick. */

@@ -48,7 +48,7 @@ export type RunRecord = {
   /** An operator requested it. Its tick is outside the order of the other ticks. */
   readonly triggered?: true;
   readonly retry?: RetryTerms;
-  /** What a start without `retry` allowed. It is unknown for a run of cluster version 14. */
+  /** What a start without `retry` allowed. Unknown for `locks.once` and cluster version 14. */
   readonly attemptsMax?: number;
   /** If this attempt is automatic: how many attempts before it count toward `retry.attempts`. */
   readonly failures?: number;
@@ -110,12 +110,19 @@ export type Job = Calendar & {
   readonly requests: readonly RunRequest[];
   /** The first and the last tick that a trigger has had. */
   readonly triggers: { readonly first: number; readonly last: number } | null;
-  /** The runs before `current`, the last one first. A success precedes its tick's other attempts. */
+  /**
+   * The last runs before `current`, and those that a request follows, the last one first. A success
+   * precedes the other attempts of its tick.
+   */
   readonly runs: readonly RunRecord[];
   /** The ticks of the last triggers that were withdrawn, to explain why they do not start. */
   readonly withdrawn?: readonly number[];
   readonly succeededAtMs: number | null;
+  /** The last run with which the newest tick or a trigger was given up, until a later one succeeds. */
+  readonly failure: Failure | null;
 };
+
+export type Failure = Pick<RunRecord, "tick" | "startedAtMs"> & { readonly outcome: RunEnding };
 
 type Request14 = Pick<RunRequest, "tick" | "by" | "atMs">;
 

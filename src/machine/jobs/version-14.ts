@@ -4,9 +4,11 @@
 import { jobRunsMax } from "../limits.ts";
 import { runEndingsSinceVersion } from "../versions.ts";
 import {
+  failureOf,
   hasSucceeded,
   highestOf,
   type JobState,
+  newestOf,
   outcomeOf,
   runOf,
   successesFirst,
@@ -86,8 +88,11 @@ export function migrated(state: JobState, name: string, record: JobRecord): Job 
   ticks.push(...(rest.withdrawn ?? []));
   const successes = runs.filter(hasSucceeded).map(({ end }) => end?.atMs ?? 0);
   const current = runs.find((run) => outcomeOf(state, name, run) === "running") ?? null;
+  const isCancelled = ({ tick }: RunRecord) => runOf(runs, tick)?.end?.cancelled;
+  const newest = newestOf(runs.filter((run) => run !== current && !isCancelled(run)));
   return {
     ...rest,
+    failure: newest === undefined || hasSucceeded(newest) ? null : failureOf(newest),
     highest: highestOf(runs) ?? null,
     current,
     requests: requests.sort((a, b) => a.atMs - b.atMs),

@@ -368,7 +368,7 @@ export const runGrowthMax =
 
 /**
  * A run counts with the longest error until it ends, and the current one with the request that may
- * follow it, so that a full store can record its end.
+ * follow it, and the highest with the job's failure, so that a full store can record its end.
  */
 function jobBytes(name: string, job: JobRecord): number {
   const { schedule, paused, skipped = [], withdrawn } = job;
@@ -379,7 +379,13 @@ function jobBytes(name: string, job: JobRecord): number {
     : [job.highest, job.current, ...job.runs].filter((run) => run !== null);
   const texts = [name, schedule?.cron, schedule?.timeZone, is14 ? job.retry?.by : null];
   for (const one of [paused, ...requests]) texts.push(one?.by, one?.reason);
-  const controls = [paused, ...skipped, ...requests, withdrawn, is14 ? null : job.current];
+  const controls = [
+    paused,
+    ...skipped,
+    ...requests,
+    withdrawn,
+    ...(is14 ? [] : [job.current, job.highest]),
+  ];
   const ownBytes = share.job + controls.filter((one) => one != null).length * share.jobControl;
   const runBytes = runs.map(
     (run) =>

@@ -306,4 +306,47 @@ describe("a job with retries", { timeout: 60_000 }, () => {
     await replicas.pass(59_000);
     expect(await call).toMatchObject(expected);
   });
+
+  test.each([
+    ["without retry", { tick: 1, rerun: true }],
+    ["whose next tick comes first", { cron: "* * * * *", retry }],
+  ])("does not keep a single call waiting %s", async (_, options) => {
+    const { replicas, name } = setUp("12:00:10");
+    const { jobs } = replicas.connect().client;
+    const stop = new AbortController();
+    const first = jobs.run(name, { ...options, retry, signal: stop.signal }, fail);
+    await replicas.settle();
+    stop.abort();
+    await first;
+    expect((await jobs.run(name, options, () => {})).error.code).toBe("job_failed");
+  });
+});
+
+test("a single call waits for another holder of the lock, and still runs a trigger first", async () => {
+  const { replicas, name, control } = setUp("12:00");
+  const { client } = replicas.connect();
+  const ticks = [];
+  const run = (tick) =>
+    client.jobs.run(name, { tick, rerun: false }, (_, one) => ticks.push(one.tick));
+  await run(1);
+  const { tick } = await control("trigger");
+  const hold = await must(client.locks.acquire(name, { ttlMs: 600_000 }));
+  const waiting = run(2);
+  await replicas.pass(1_000);
+  await hold.release();
+  await replicas.pass(1_000);
+  await must(waiting);
+  expect(ticks).toEqual([1, tick, 2]);
+});
+
+test("a tick that `locks.once` has run is neither overdue nor missed", async () => {
+  const { replicas, name, goTo, job } = setUp("11:59");
+  await replicas.start("new", { skewMs: -5_000 });
+  await goTo("12:00:01");
+  const run = { tick: Date.parse(at("12:00")), attempt: 1, fence: 1, outcome: "succeeded" };
+  await must(connect().config.put(`${name}/last-run`, run));
+  await goTo("12:05");
+  expect((await job()).health).toBe("ok");
+  await goTo("13:00:10");
+  expect([replicas.starts, replicas.reported()]).toEqual([["new 01T13:00"], []]);
 });

@@ -66,6 +66,8 @@ export class JobAudit {
     );
     if (current !== undefined && !isEndedHere && !this.#isHeld(name, current.fence))
       job.end(current, { outcome: undefined, atMs: current.startedAtMs });
+    // A run that had lost its lock before the record was converted leaves no request.
+    if (job.form === "old") job.requests = job.requests.filter(({ kind }) => kind !== "automatic");
 
     if (body.kind === "jobStart") this.#started(job, body, outcome);
     const isRunners = outcome.ok || outcome.error.kind === "runConflict";
@@ -108,6 +110,10 @@ export class JobAudit {
     if (job === undefined) return;
     const state = { tables: this.#tables, meta: readMeta(this.#tables) };
     const { requests } = viewJob(state, { name, job, nowMs: this.#nowMs });
+    const wasNew = model.form === undefined;
+    model.form = "requests" in job ? "converted" : "old";
+    // A new job adopts the run of `locks.once` only if its key still exists.
+    if (wasNew) model.requests = model.requests.filter((one) => requests.some(({ tick }) => tick === one.tick));
     // Version 14 replaces and drops requests, and lets every trigger start in a pause.
     if (!this.#isExact) {
       model.requests = requests.map(({ kind, tick, waitMs }) => {
@@ -192,7 +198,8 @@ export class JobAudit {
       ...terms,
     });
     this.counts["job.overtaken"] += dropped.length;
-    check(String(overtaken) === String(dropped), `reports [${overtaken}] for [${dropped}]`);
+    if (job.form === "converted")
+      check(String(overtaken) === String(dropped), `reports [${overtaken}] for [${dropped}]`);
   }
 
   #cancelled(
@@ -212,16 +219,18 @@ export class JobAudit {
     if (run !== undefined) {
       this.counts["job.cancelled"]++;
       const isRunning = run === job.current;
-      const mayBeRepeated =
-        job.stateOf(run.tick) === "interrupted" && !run.retry && run.attemptsMax !== 1;
       this.#check(
-        isMeant(run) && (isRunning || mayBeRepeated) && !this.#isHeld(name, run.fence),
+        isMeant(run) && (isRunning || mayBeRepeated(job, run)) && !this.#isHeld(name, run.fence),
         `${name} cancels tick ${run.tick}, which is ${job.stateOf(run.tick)}`,
       );
       const untilMs = readMeta(this.#tables).clusterTimeMs + (run.graceMs ?? 5_000);
       if (isRunning && this.#isExact) job.stopping = { fence: run.fence, untilMs };
       job.cancel(run);
     }
+    // A cancellation that ends a run also stops the callers that would repeat an interrupted one.
+    const awaited = job.runs.find((one) => one.tick === job.highest);
+    if (this.#isExact && withdrawn.includes(job.highest) && mayBeRepeated(job, awaited))
+      job.cancel(awaited);
     const { current } = job;
     this.#check(!current || !isMeant(current), `${name} still runs after a cancellation`);
   }
@@ -268,4 +277,8 @@ export class JobAudit {
   #check(isRight: boolean, detail: string): void {
     if (!isRight) this.findings.push({ check: "scheduled jobs", detail });
   }
+}
+
+function mayBeRepeated(job: JobModel, run: JobModel["current"]): boolean {
+  return job.stateOf(run.tick) === "interrupted" && !run.retry && run.attemptsMax !== 1;
 }

@@ -33,6 +33,8 @@ export class JobModel {
   highest = Number.NEGATIVE_INFINITY;
   /** A cancelled run whose runner has not reported its end. No run starts before `untilMs`. */
   stopping: { readonly fence: number; readonly untilMs: number } | undefined;
+  /** Of the stored record. Undefined while there is none. */
+  form: "old" | "converted" | undefined;
   /** False while only `locks.once` has run. */
   exists = false;
   pausedAtMs: number | null = null;
@@ -83,7 +85,7 @@ export class JobModel {
     );
     if (isDone || !isUndecided || run.attempt >= 100) return;
 
-    const { tick, attempt, retry, attemptsMax = 1 } = run;
+    const { tick, attempt, retry, attemptsMax = 3 } = run;
     const isInterrupted = (outcome ?? "interrupted") === "interrupted";
     const isHandover = wasCurrent && outcome === "interrupted";
     const failures = run.failures + (isHandover ? 0 : 1);

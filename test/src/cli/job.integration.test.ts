@@ -163,6 +163,23 @@ describe("an operator", { timeout: 90_000 }, () => {
 });
 
 describe("job once", { timeout: 90_000 }, () => {
+  test("starts no run after SIGTERM: neither its own tick after a trigger, nor an attempt", async () => {
+    await start("job once drained --rerun --tick 1 -- true").ended();
+    await unwrap(client.jobs.trigger("drained"));
+    const line =
+      "job once drained --tick 2 --retry-attempts 3 --retry-delay 0s --drain 5m -- sh -c";
+    for (const status of [11, 3]) {
+      rmSync(join(cwd, "finish"), { force: true });
+      rmSync(join(cwd, "events"), { force: true });
+      const host = start(line, `./worker; exit ${status === 11 ? 0 : 3}`);
+      await logged("start1");
+      host.child.kill("SIGTERM");
+      await says(host, "stopping");
+      finish();
+      expect([(await host.ended()).status, lines()]).toEqual([status, ["start1", "done"]]);
+    }
+  });
+
   test("runs on one of three hosts, and all succeed silently", async () => {
     // A call is on time within a minute either side of its tick.
     const due = new Date(Date.now() + 45_000);

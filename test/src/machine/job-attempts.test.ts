@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hour, Jobs, minute, t0 } from "./job-fixture.ts";
+import { hour, hourly, Jobs, minute, t0 } from "./job-fixture.ts";
 
 const retry = { retry: { attempts: 4, delayMs: 1_000, afterFailure: true } };
 const rerun = { retry: { attempts: 3, delayMs: 0, afterFailure: false } };
@@ -131,4 +131,66 @@ test("a clock that was set far back does not postpone an attempt", () => {
   jobs.complete(1, "failed", retry);
   const waitAt = (ms) => jobs.job(t0 + ms).requests[0].waitMs;
   expect([400, -400, -hour].map(waitAt)).toEqual([600, 1_400, 0]);
+});
+
+test("a job stays failing through any number of attempts, and through a cancelled retry", () => {
+  const terms = { retry: { attempts: 20, delayMs: 0, afterFailure: true } };
+  const jobs = new Jobs();
+  jobs.complete(1, "failed");
+  for (let count = 0; count < 15; count++) jobs.complete(2, "failed", terms);
+  expect(jobs.health()).toBe("failing");
+  jobs.retry();
+  jobs.begin(2);
+  jobs.finish(jobs.cancel().value.run, "failed");
+  expect(jobs.health()).toBe("failing");
+  jobs.complete(3);
+  expect(jobs.health()).toBe("ok");
+});
+
+test("the run that an attempt follows outlasts the last ten, so its late success counts", () => {
+  const jobs = new Jobs();
+  jobs.complete(1);
+  const { tick } = jobs.trigger().value;
+  const run = jobs.begin(tick, retry);
+  jobs.crash();
+  for (let later = 2; later < 14; later++) jobs.complete(later);
+  expect([jobs.waiting(), jobs.finish(run).ok, jobs.waiting()]).toEqual([[tick], true, []]);
+  jobs.expectCounted();
+});
+
+test("a cancellation ends both a triggered run and the rerun that waits behind it", () => {
+  const jobs = new Jobs();
+  jobs.begin(1, { attemptsMax: 3 });
+  jobs.crash();
+  const run = jobs.begin(jobs.trigger().value.tick);
+  expect(jobs.cancel().value).toMatchObject({ run: { fence: run.fence }, withdrawn: [1] });
+  jobs.finish(run, "failed");
+  expect(jobs.start(1, { attemptsMax: 3 }).error.kind).toBe("tickTaken");
+});
+
+test.each([
+  ["cluster version 14", (jobs) => jobs.begin(1, { attemptsMax: 3 })],
+  ["`locks.once`", (jobs) => [jobs.schedule(hourly(1)), jobs.once(1)]],
+])("a caller with terms repeats an interrupted run of %s", (_, start) => {
+  const jobs = new Jobs(undefined, 14);
+  start(jobs);
+  jobs.apply({ kind: "clusterVersion", version: 15 });
+  // A new replica records its schedule when it starts.
+  jobs.schedule(hourly(1));
+  jobs.crash();
+  expect(jobs.begin(1, rerun).attempt).toBe(2);
+});
+
+test("a full store still says that a tick of an unconverted job is taken, and confirms its schedule", () => {
+  const jobs = new Jobs(undefined, 14);
+  jobs.complete(1, "succeeded", { schedule: hourly(2) });
+  jobs.apply({ kind: "clusterVersion", version: 15 });
+  jobs.fill();
+  expect([jobs.start(1).error.kind, jobs.schedule(hourly(2)).ok]).toEqual(["tickTaken", true]);
+});
+
+test("a removal names the requests that it drops", () => {
+  const jobs = new Jobs();
+  jobs.complete(1, "failed", retry);
+  expect(jobs.remove().value.withdrawn).toEqual([1]);
 });
