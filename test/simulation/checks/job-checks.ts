@@ -113,7 +113,10 @@ export class JobAudit {
     const wasNew = model.form === undefined;
     model.form = "requests" in job ? "converted" : "old";
     // A new job adopts the run of `locks.once` only if its key still exists.
-    if (wasNew) model.requests = model.requests.filter((one) => requests.some(({ tick }) => tick === one.tick));
+    if (wasNew)
+      model.requests = model.requests.filter((one) =>
+        requests.some(({ tick }) => tick === one.tick),
+      );
     // Version 14 replaces and drops requests, and lets every trigger start in a pause.
     if (!this.#isExact) {
       model.requests = requests.map(({ kind, tick, waitMs }) => {

@@ -305,6 +305,8 @@ function ruleRecordBytesOf(body: CommandBody): number {
 function auditedBytesOf(body: CommandBody | null): number {
   if (body === null) return 0;
   if (definitionOf(body).audited !== true) return ruleRecordBytesOf(body);
+  // The record of a role lists the permissions that it has gained and lost.
+  if (body.kind === "rolePut" || body.kind === "roleDelete") return 2 * auditedBytes;
   // These may write a token besides the principal.
   const hasToken = ["identityBegin", "identityRecover", "tokenCreate"].includes(body.kind);
   return hasToken ? 2 * auditedBytes : auditedBytes;

@@ -168,7 +168,9 @@ async function waiter(stage: Stage): Promise<number> {
 }
 
 const failedRun = ({ jobs, name }: Stage) =>
-  jobs.run(name, { rerun: true, tick: 1, ttlMs }, () => Promise.reject(new Error("the job failed")));
+  jobs.run(name, { rerun: true, tick: 1, ttlMs }, () =>
+    Promise.reject(new Error("the job failed")),
+  );
 
 /** Works under the hold that `acquire` returns, and releases it. */
 const holding = (acquire) => async (stage: Stage, prepared) => {
@@ -209,7 +211,11 @@ export const holdSamples: Record<string, Sample> = {
     const result = await new Promise((resolve) => {
       const onRun = (value) => resolve({ ok: true, value });
       const onError = (error) => resolve({ ok: false, error });
-      schedule = jobs.schedule(name, { rerun: true, cron: "*/2 * * * * *", ttlMs, onRun, onError }, work);
+      schedule = jobs.schedule(
+        name,
+        { rerun: true, cron: "*/2 * * * * *", ttlMs, onRun, onError },
+        work,
+      );
       // A schedule whose client is closed reports neither.
       void sleep(5_000).then(() => onError({ code: "outcome_unknown", detail: "no run" }));
     });

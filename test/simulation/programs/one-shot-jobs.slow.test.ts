@@ -9,7 +9,9 @@ async function withRunner(ttlMs: number) {
   void runner.client.jobs.run("job", { rerun: true, tick: 1, ttlMs }, () => new Promise(() => {}));
   await world.pass(500);
   const run = (callsOver: string) =>
-    world.startProgram(undefined, { callsOver }).client.jobs.run("job", { rerun: true, tick: 1 }, () => {});
+    world
+      .startProgram(undefined, { callsOver })
+      .client.jobs.run("job", { rerun: true, tick: 1 }, () => {});
   return { ...world, runner, run };
 }
 
@@ -86,6 +88,10 @@ test("a call that gets notices polls only after its wait, and then with pauses",
 test("a call with its own waitMs ends after it, although it has seen no renewal", async () => {
   const { runner, startProgram, resultOf } = await withRunner(15_000);
   runner.crash();
-  const call = startProgram().client.jobs.run("job", { rerun: true, tick: 1, waitMs: 1_000 }, () => {});
+  const call = startProgram().client.jobs.run(
+    "job",
+    { rerun: true, tick: 1, waitMs: 1_000 },
+    () => {},
+  );
   expect(await resultOf(call, 1_500)).toMatchObject({ value: { ran: false } });
 });

@@ -111,7 +111,10 @@ export function* commands(machine: MachineFixture): Generator<CommandBody, void,
 
   yield make.put("_policies/jobs/", '{"keptVersionsMax":0,"keysMax":1000000}');
   yield make.removeRange("jobs/", { inParts: true });
-  yield make.put("_policies/jobs/", '{"keptVersionsMax":0,"approvalRequired":true}');
+  yield make.put(
+    "_policies/jobs/",
+    '{"keptVersionsMax":0,"keysMax":1000000,"approvalRequired":true}',
+  );
   yield { ...make.removeRange("jobs/", { inParts: true }), override: "x".repeat(256) };
   yield { kind: "historyCompact", revision: toRevision(machine.revision) };
 }
