@@ -24,7 +24,7 @@ import { jobRunsMax, leaseTtlMsMin } from "../limits.ts";
 import { canGrant, grant, readLock } from "../locks/locks.ts";
 import { checkQuota } from "../quota.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
-import { holdGrowth, runGrowthMax, textBytes } from "../state/usage.ts";
+import { holdGrowth, runGrowthMax14, textBytes } from "../state/usage.ts";
 import {
   breakLock,
   cancellationOf,
@@ -72,7 +72,7 @@ export function jobStart14(draft: Draft, command: BodyOf<"jobStart">): OutcomeOf
 
   const { principal } = draft.granted;
   const rescheduled = isNew ? { ...job, schedule: schedule ?? job.schedule } : job;
-  const bytes = runGrowthMax + holdGrowth({ name, owner, principal });
+  const bytes = runGrowthMax14 + holdGrowth({ name, owner, principal });
   const full = checkCapacity(draft, { name, job: rescheduled }, bytes);
   if (full !== undefined) return err(full);
   const acquired = takeLock(draft, command);

@@ -362,9 +362,11 @@ export function holdGrowth(held: {
   );
 }
 
-/** The most bytes that one copy of a run adds to its job. */
-export const runGrowthMax =
-  share.run + labelBytesMax + identityNameBytesMax + jobErrorBytesMax + pageBytes;
+const runTextsMax = labelBytesMax + identityNameBytesMax + jobErrorBytesMax;
+/** The most bytes that a run adds to a job of cluster version 14. */
+export const runGrowthMax14 = share.run + runTextsMax + pageBytes;
+/** The most bytes that a run adds to its job, as both the current and the highest one. */
+export const runGrowthMax = 2 * (share.runWithTerms + runTextsMax + share.jobControl) + pageBytes;
 
 /**
  * A run counts with the longest error until it ends, and the current one with the request that may

@@ -49,12 +49,16 @@ export class SemanticsAudit {
   readonly #closedUntilMs = new Map<string, number>();
   readonly #keys = new Map<string, Version>();
   readonly #rolling = new Set<string>();
+  /** The principals that have been deleted, or given other roles than `admin`. */
+  readonly #demoted = new Set<string>();
 
   applied(entry: ReplayedEntry): void {
     const { body, outcome, changes, nowMs } = entry;
     // The compared keys have no lease, so they are as the previous entry left them.
     if (body?.kind === "transaction" && outcome?.ok === true && "unmet" in outcome.value)
       this.#compared(body.conditions, outcome.value.unmet);
+    if (outcome?.ok && (body?.kind === "principalPut" || body?.kind === "principalDelete"))
+      if (!("roles" in body && body.roles.includes("admin"))) this.#demoted.add(body.name);
     for (const change of changes) this.#take(change, entry);
     if (body !== null && outcome !== undefined) this.#checkOutcome(body, outcome);
     for (const [name, { by, leaseId }] of this.#holds) {
@@ -212,7 +216,8 @@ export class SemanticsAudit {
       return;
     const { value, step, steps } = before.rollout;
     const asked = body?.kind === "rolloutEnd" && body.key === key ? body.outcome : undefined;
-    const hasFailed = record.comment?.includes("health") === true;
+    const hasLostAccess = record.comment?.includes("access") && this.#demoted.has(before.author);
+    const hasFailed = record.comment?.includes("health") === true || hasLostAccess === true;
     const end =
       !this.#isHealthy(before) || hasFailed
         ? "aborted"

@@ -57,7 +57,11 @@ export function coordinate(
       (options, reply) => port.execute(body, { ...options, caller, skipsApi: true }, reply),
       { random, requestId, timeoutMs: random.magnitude(100, 1000) },
       (end) => {
-        client.recordResult(requestId, end);
+        // A node merges renewals, and denies most commands itself, so the log lacks their ids.
+        const isDenied =
+          end.kind === "refused" &&
+          ["permissionDenied", "unauthenticated"].includes(end.refusal.kind);
+        if (body.kind !== "leaseRenew" && !isDenied) client.recordResult(requestId, end);
         if (end.kind === "ok" || end.kind === "refused")
           next(end.kind === "ok" ? end.value : undefined);
         else done();
