@@ -365,6 +365,15 @@ export class Hold {
 
   async #release(options: CallOptions): Promise<Result<wire.LockReleased, ReleaseError>> {
     const released = await requestRelease(this.#transport, this, this.#releaseKey, options);
+    if (
+      !released.ok &&
+      released.error.code === "not_holder" &&
+      released.error.holderFence === this.fence
+    ) {
+      const detail =
+        "The lock was not released, because its lease does not belong to this principal. The renewals have stopped, so it is free after its TTL.";
+      return err({ ...released.error, detail });
+    }
     if (released.ok || ["not_holder", "store_changed"].includes(released.error.code))
       return released;
     // Only a response about the hold is final. After any other failure, the next call tries again.

@@ -1,15 +1,14 @@
 // A lease from before authentication was on has no principal. Its holder cannot be identified, so
-// any caller that could have made the lease's holds and keys may renew it.
+// any caller that could have made the lease's holds and keys may renew it. That allows no other use.
 
 import type { Permission, Permissions } from "../caller.ts";
-import { covers, mayUseLease } from "../identity/authorize.ts";
+import { covers } from "../identity/authorize.ts";
 import { claimedHoldingsMax } from "../limits.ts";
-import { readLock } from "../locks/locks.ts";
 import { setOfLease } from "../locks/sets.ts";
 import { holdingsOf, parseHoldingName } from "../state/keys.ts";
 import type { MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
-import type { LeaseId, LeaseRecord, LockHold } from "../types.ts";
+import type { LeaseId, LeaseRecord } from "../types.ts";
 import { leaseClaimsSinceVersion } from "../versions.ts";
 import { liveLease } from "./due.ts";
 
@@ -48,19 +47,6 @@ export function claimsOf({
     }
     return required.every((permission) => covers(granted, permission)) ? lease : undefined;
   };
-}
-
-/** Whether the caller may end a run. One without a principal belongs to the owner of its lease. */
-export function mayFinishRun(
-  { tables, meta, granted }: Context,
-  name: string,
-  run: Pick<LockHold, "fence"> & Pick<LeaseRecord, "principal">,
-): boolean {
-  if (mayUseLease(granted, run)) return true;
-  if (run.principal !== null || meta.clusterVersion < leaseClaimsSinceVersion) return false;
-  const hold = readLock(tables, name).holders.find(({ fence }) => fence === run.fence);
-  const lease = hold && liveLease(tables, hold.leaseId, meta.clusterTimeMs);
-  return lease !== undefined && mayUseLease(granted, lease);
 }
 
 function toAcquire(exact: string): Permission {

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { parseGrant } from "../../../src/isomorphic/access/permission-syntax.ts";
 import { roleFindings } from "../../../src/isomorphic/doctor/roles.ts";
@@ -11,6 +11,7 @@ import { grantText } from "../../../src/machine/grants.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { until } from "../../kit/until.ts";
+import { make } from "../machine/machine-fixture.ts";
 import { runInProcess } from "./in-process.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "keyhold-roles-"));
@@ -278,4 +279,21 @@ test("an editor cannot lift a protection by a patch, a rollback or a file, but c
   expect(unwrap(await client.config.policies.get("kept/")).value).toEqual(rules);
   writeFileSync(file, "{}");
   expect((await runAs(token, "schema", "set", "kept/", file)).status).toBe(0);
+});
+
+test("the release of a lock from before authentication says that its TTL will free it", async () => {
+  const options = { caller: thisNode, requestId: null, timeoutMs: 5_000 };
+  const ttlMs = 2_000;
+  const acquired = await guarded.on.service.execute(make.acquire("early", { ttlMs }), options);
+  const { fence, leaseId } = acquired.value;
+  const token = await guarded.principal(grants("read,acquire:lock"));
+  const holder = createClient({ endpoints: [guarded.on.url], token });
+  onTestFinished(() => holder.close());
+  const storeId = unwrap(await client.cluster.storeId());
+  const hold = unwrap(await holder.locks.resume({ name: "early", fence, storeId, leaseId, ttlMs }));
+  expect((await hold.release()).error).toMatchObject({
+    code: "not_holder",
+    detail: expect.stringContaining("free after its TTL"),
+  });
+  expect((await client.locks.acquire("early", { ttlMs, waitMs: 4 * ttlMs })).ok).toBe(true);
 });

@@ -260,22 +260,36 @@ describe("a lease without a principal", () => {
     expect(renewed(store, "ann", leaseWith(store, keys, locks))).toEqual([expected]);
   });
 
-  test("belongs to its first renewer, which can then release its lock", () => {
+  test("gives a renewer no way to end it, and does not keep others from renewing it", () => {
+    const store = new Store();
+    const { leaseId, fence } = store.do(make.acquire("l", { owner: "holder" }));
+    expect(renewed(store, "ann", leaseId)).toEqual([true]);
+    expect(store.as("ann", make.release("l", leaseId, fence)).kind).toBe("notHolder");
+    expect(store.as("ann", make.revoke(leaseId)).kind).toBe("leaseNotFound");
+    expect(renewed(store, "anna", leaseId)).toEqual([true]);
+    expect(store.owners("l")).toEqual(["holder"]);
+    store.advance(10_001).tick();
+    expect(store.owners("l")).toBeUndefined();
+  });
+
+  test("is adopted by a renewer with manage:lease", () => {
     const store = new Store();
     const { leaseId, fence } = store.do(make.acquire("l"));
-    expect(store.as("ann", make.revoke(leaseId)).kind).toBe("leaseNotFound");
-    expect(renewed(store, "ann", leaseId)).toEqual([true]);
+    store.do({ ...creation, roles: ["admin"] });
+    renewed(store, "ann", leaseId);
+    store.do(creation);
     expect(renewed(store, "anna", leaseId)).toEqual([false]);
     store.as("ann", make.release("l", leaseId, fence));
     expect(store.owners("l")).toBeUndefined();
   });
 
-  test("lets its renewer finish the run of a job", () => {
+  test("has a run of a job that only manage:lease can finish", () => {
     const store = new Store();
     const { leaseId, fence } = store.do(make.startJob("j", 1));
-    renewed(store, "ann", leaseId);
+    expect(renewed(store, "ann", leaseId)).toEqual([true]);
     const finish = make.finishJob("j", fence, "succeeded");
-    expect(store.as("anna", finish).kind).toBe("runNotFound");
+    expect(store.as("ann", finish).kind).toBe("runNotFound");
+    store.do({ ...creation, roles: ["admin"] });
     expect(store.as("ann", finish)).toEqual({ tick: 1, attempt: 1 });
   });
 
@@ -288,7 +302,7 @@ describe("a lease without a principal", () => {
       ),
     );
     expect(renewed(store, "ann", ...ids)).toEqual([true, true, false]);
-    expect(renewed(store, "ann", ...ids)).toEqual([true, true, true]);
+    expect(renewed(store, "ann", ...ids.slice(1))).toEqual([true, true]);
   });
 
   test("needs manage:lease at cluster version 14", () => {

@@ -103,7 +103,7 @@ export class NaiveModel extends NaiveLocks {
         const renewal = (leaseId: LeaseId) => {
           const lease = this.usable(leaseId) ?? this.#claimable(leaseId);
           if (lease === undefined) return { leaseId, ttlMs: null };
-          lease.principal ??= this.caller?.name ?? null;
+          if (this.usable(leaseId)) lease.principal ??= this.caller?.name ?? null;
           const { releaseAsked, principal } = lease;
           const mayHear = (name: string) =>
             principal === this.caller?.name || this.identity.mayKnow(this.caller, "lock", name);

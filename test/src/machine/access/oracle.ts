@@ -244,6 +244,12 @@ class Judge {
     if (body.kind === "leaseRenew" && outcome.ok && "renewals" in outcome.value) {
       for (const { leaseId, ttlMs } of outcome.value.renewals)
         check((ttlMs !== null) === this.#mayRenew(leaseId), `renewed ${leaseId}: ${ttlMs}`);
+      for (const [row, { principal }] of this.#before.range("leases", {}))
+        check(
+          this.#after.get("leases", row).principal === principal ||
+            (principal === null && this.#may("manage", "lease", "")),
+          `adopted the lease ${row}`,
+        );
     }
     this.#checkTold(outcome);
   }
