@@ -2,18 +2,18 @@
 // would undo the expiry of the last token, or the deletion of its principal.
 
 import { adminRole } from "../caller.ts";
+import { auditRecordsMax } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
-import { membersKey } from "../state/keys.ts";
+import { auditRange } from "../state/keys.ts";
 import type { MetaRecord } from "../state/records.ts";
 import type { TableReader } from "../state/tables.ts";
 import { firstAdminOnceSinceVersion } from "../versions.ts";
 
 /** Whether the store has ever had an administrator token. */
 export function hadAdmin(tables: TableReader, meta: MetaRecord): boolean {
-  if (meta.clusterVersion >= firstAdminOnceSinceVersion) return meta.hadAdmin === true;
-  for (const [, { principal }] of tables.range("tokens", {}))
-    if (tables.get("principals", principal)?.roles.includes(adminRole) === true) return true;
-  return hasRequiredTokens(tables, meta);
+  return meta.clusterVersion >= firstAdminOnceSinceVersion
+    ? meta.hadAdmin === true
+    : hasTraceOfAdmin(tables);
 }
 
 /** Call it after each change of a principal or a token. */
@@ -26,16 +26,26 @@ export function noteAdmin({ tables, meta }: Draft): void {
 
 /** Call it when the cluster version reaches `firstAdminOnceSinceVersion`. */
 export function notePastAdmins(draft: Draft): void {
-  if (hasRequiredTokens(draft.tables, draft.meta)) draft.meta.hadAdmin = true;
-  else noteAdmin(draft);
+  if (hasTraceOfAdmin(draft.tables)) draft.meta.hadAdmin = true;
 }
 
 /**
- * Earlier cluster versions keep no trace of a deleted token. But every node with authentication has
- * created an administrator token if none was valid.
+ * Earlier cluster versions have no `hadAdmin`, so the tokens and the audit log decide. A token that
+ * is gone may have been an administrator's, and a full ring may have dropped the record of one.
  */
-function hasRequiredTokens(tables: TableReader, { identityIndex }: MetaRecord): boolean {
-  if (identityIndex === 0) return false;
-  const { voters = [] } = tables.get("members", membersKey) ?? {};
-  return voters.some((id) => tables.get("nodes", id)?.protections?.includes("authentication"));
+function hasTraceOfAdmin(tables: TableReader): boolean {
+  const holders = new Set<string>();
+  for (const [, { principal }] of tables.range("tokens", {})) {
+    if (tables.get("principals", principal)?.roles.includes(adminRole) === true) return true;
+    holders.add(principal);
+  }
+  let records = 0;
+  for (const [, { action, target, about }] of tables.range("audit", auditRange("administration"))) {
+    if (action === "adminCreated" || action === "identityRecovered") return true;
+    if (action === "tokenRevoked") return true;
+    if (action === "tokenCreated" && tables.get("tokens", target) === undefined) return true;
+    if (action === "principalPut" && holders.has(target) && about.includes(adminRole)) return true;
+    records += 1;
+  }
+  return records >= auditRecordsMax;
 }

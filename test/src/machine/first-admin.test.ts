@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { CommandBody } from "../../../src/machine/command.ts";
 import { hadAdmin } from "../../../src/machine/identity/first-admin.ts";
+import { auditRecordsMax } from "../../../src/machine/limits.ts";
 import { membersKey } from "../../../src/machine/state/keys.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
 import { MachineFixture } from "./machine-fixture.ts";
@@ -79,13 +80,18 @@ describe("a store of cluster version 14", () => {
   });
 
   test.each([
-    ["an expired token", [ada, token("old", "ada", 1)], [], true],
-    ["a deleted administrator, and authentication", deleted, ["authentication"], true],
-    ["authentication, and no principal yet", [], ["authentication"], false],
-    ["no token, and no authentication", [ada], ["encryption"], false],
-  ])("with %s is judged the same before and after the raise", (_, bodies, protections, had) => {
+    ["an expired token", [ada, token("old", "ada", 1)], true],
+    ["a deleted administrator", deleted, true],
+    ["a demoted administrator", [ada, token("old", "ada", 1), { ...ada, roles: [] }], true],
+    ["a full audit log", Array.from({ length: auditRecordsMax }, () => ada), true],
+    ["no principal", [], false],
+    ["a role", [{ kind: "rolePut", name: "billing", grants: [] }], false],
+    ["an administrator without a token", [ada], false],
+    ["only the token of a service", [{ ...ada, roles: [] }, token("t", "ada")], false],
+  ])("with %s is judged the same before and after the raise", (_, bodies, had) => {
     const fixture = MachineFixture.at(14);
     const { tables } = fixture;
+    const protections = ["authentication"];
     tables.put("members", membersKey, { voters: ["n1"], votersOutgoing: [], learners: [] });
     tables.put("nodes", "n1", { instanceId: "i", version: 15, stateBytesMax: 1, protections });
     for (const body of bodies) fixture.do(body);
