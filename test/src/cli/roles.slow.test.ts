@@ -286,7 +286,7 @@ test("the release of a lock from before authentication says that its TTL will fr
   const ttlMs = 2_000;
   const acquired = await guarded.on.service.execute(make.acquire("early", { ttlMs }), options);
   const { fence, leaseId } = acquired.value;
-  const token = await guarded.principal(grants("read,acquire:lock"));
+  const token = await guarded.principal(grants("read,acquire:lock:early"));
   const holder = createClient({ endpoints: [guarded.on.url], token });
   onTestFinished(() => holder.close());
   const storeId = unwrap(await client.cluster.storeId());
