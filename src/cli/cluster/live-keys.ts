@@ -1,3 +1,4 @@
+import { setTimeout as delay } from "node:timers/promises";
 import { withCause } from "../../../openapi/client/errors.ts";
 import type {
   ConfigEntry,
@@ -11,7 +12,7 @@ import { StoreGuard } from "../../../openapi/client/live/store-guard.ts";
 import { compareKeys } from "../../machine/state/tables.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
 import { type Failure, say } from "../terminal/messages.ts";
-import { noticeWatchStatus } from "../terminal/retry-notices.ts";
+import { noticeWatchFailure, noticeWatchStatus } from "../terminal/retry-notices.ts";
 import type { KeyReports } from "./key-reports.ts";
 
 /** `references` are the other keys whose values an entry includes. */
@@ -21,9 +22,12 @@ export type LiveKeys = ReadonlyMap<
 >;
 type Targets = NonNullable<WatchOptions["targets"]>;
 
+const reopenMs = 1_000;
+
 /**
  * Yields the current keys, and again after each revision that changes one, until `signal` aborts.
- * It fails if no current node responds within `firstMsMax`. After that, it waits out any outage.
+ * It fails if no current node responds within `firstMsMax`. After that, it never fails: it waits out
+ * any outage, and reopens a watch that has failed, because a permission or a token can come back.
  * A target that is empty in another store keeps its last keys. A broken reference is an error at first.
  * Later, it postpones all changes.
  */
@@ -46,20 +50,31 @@ export async function* liveKeys(
   const limit = new TimeLimit(firstMsMax, () => late.abort());
   const signal = AbortSignal.any([stopped, late.signal]);
   const guarded = createGuard(targets, reports);
-  let isFirst = true;
   let watch: Watch | undefined;
+  const open = (all: Targets) => {
+    watch = client.watch({ targets: all, signal, ...watchOptionsOf(reports) });
+    return watch;
+  };
+  const get = (key: string) => client.config.get(key, { signal });
+  async function* reopened() {
+    while (!signal.aborted) {
+      yield* watchResolved({ targets, resolve, open, get });
+      await delay(reopenMs, undefined, { signal }).catch(() => undefined);
+    }
+  }
+  let last: { readonly storeId: string | undefined; readonly revision: number } | undefined;
+  let failedWith: string | undefined;
   try {
-    for await (const item of watchResolved({
-      targets,
-      resolve,
-      open: (all) => {
-        watch = client.watch({ targets: all, signal, ...watchOptionsOf(reports) });
-        return watch;
-      },
-      get: (key) => client.config.get(key, { signal }),
-    })) {
-      if (item.kind === "failed") return yield { ok: false, error: item.error };
+    for await (const item of reopened()) {
+      if (item.kind === "failed") {
+        if (last === undefined) return yield { ok: false, error: item.error };
+        if (item.error.code !== failedWith) noticeWatchFailure(item.error);
+        failedWith = item.error.code;
+      }
       if (item.kind !== "resolved") continue;
+      failedWith = undefined;
+      // A reopened watch may be on a node that lags.
+      if (last && last.storeId === item.storeId && item.revision < last.revision) continue;
       limit.cancel();
       const broken = [...item.broken].filter(([key]) => needs(key));
       const detail = broken[0]?.[1].detail;
@@ -69,7 +84,8 @@ export async function* liveKeys(
       );
       if (detail === undefined)
         yield { ok: true, value: guarded(storeId, revision, new Map(entries)) };
-      else if (isFirst) return yield { ok: false, error: { code: "reference_broken", detail } };
+      else if (last === undefined)
+        return yield { ok: false, error: { code: "reference_broken", detail } };
       else {
         say(`Ignoring changes until this is fixed: ${detail}.`);
         reports?.postponed(
@@ -77,7 +93,7 @@ export async function* liveKeys(
           broken.map(([key]) => key),
         );
       }
-      isFirst = false;
+      last = { storeId, revision };
     }
   } finally {
     limit.cancel();

@@ -216,10 +216,8 @@ function usableVariables(
   { prefixes, merge, command, flags, reports }: Supervision,
   keys: Result<LiveKeys, Failure>,
 ): Usable | undefined {
-  if (!keys.ok)
-    return void say(
-      `No longer watching ${prefixes.join(", ")} for changes: ${keys.error.detail ?? keys.error.code}`,
-    );
+  // Only the first update can be a failure.
+  if (!keys.ok) return undefined;
   const names = merge(keys.value);
   let next = names.ok ? environmentOf(names.value.values()) : err(names.error.text);
   const blocker =

@@ -1,6 +1,6 @@
 // Notices on stderr that explain why a command is waiting.
 import type { ClientHooks, RetryEvent } from "../../../openapi/client/index.ts";
-import { say } from "./messages.ts";
+import { type Failure, say } from "./messages.ts";
 
 /** A call that takes longer than this gets a notice. */
 const slowCallMs = 1_500;
@@ -25,6 +25,15 @@ export function noticeWatchStatus(
     isAway
       ? `${cause}. Values may be out of date until it resumes.`
       : "The watch has resumed, and is current.",
+  );
+}
+
+/** For a watch that will be reopened. It needs the user's action, so it prints during an outage too. */
+export function noticeWatchFailure({ code, detail = "" }: Failure): void {
+  isAway = false;
+  noticeWatchStatus(
+    "away",
+    `The watch failed, and is retried (${code}): ${detail.replace(/\.$/, "")}`,
   );
 }
 
