@@ -38,7 +38,7 @@ export function defineApply(command: Command): void {
     .option("-n, --dry-run", "show the changes, and which would be rejected, without writing them")
     .option(
       "--prune",
-      "delete keys under the prefix that are not in the file, except sensitive ones",
+      "delete keys under the prefix that are not in the file, except sensitive ones and policies that mask or require approval",
     )
     .option(
       "--force",
@@ -78,7 +78,7 @@ export function defineDiff(command: Command): void {
   withFileFlags(withMaskingFlags(withClusterFlags(command, "table")))
     .option(
       "--prefix <text>",
-      "prefix to add to each key; other keys under it are listed as deletes, except sensitive ones",
+      "prefix to add to each key; other keys under it are listed as deletes, except those that `apply --prune` keeps",
       "",
     )
     .addHelpText(

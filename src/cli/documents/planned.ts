@@ -32,6 +32,7 @@ import {
 } from "../../isomorphic/formats/document.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { namesText } from "../../isomorphic/notices/common.ts";
+import { removesProtection } from "../../machine/policies.ts";
 import { policyScope, stagedRoot } from "../../machine/rule-keys.ts";
 import {
   type CheckedReport,
@@ -49,7 +50,7 @@ import { integer } from "../terminal/flag-values.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
 import { formatList, sayBlocks } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
-import { truncateLine } from "../terminal/text.ts";
+import { commandLine, truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
 import { checkTransactions } from "./check-transactions.ts";
 import { conflictTable } from "./conflicts.ts";
@@ -285,7 +286,7 @@ export async function planFor(
   const plan = planOf(desired, current, bases);
   if (plan.steps.every(({ after }) => after !== undefined)) return { plan, permits, sensitive };
   if (!sensitive.ok) return { exit: failWith("reading the policies", sensitive.error) };
-  return { plan: sparingSensitive(plan, sensitive.value), permits, sensitive };
+  return { plan: sparingProtected(plan, sensitive.value), permits, sensitive };
 }
 
 function withOwnPolicies(stored: Sensitive, entries: Desired["entries"]): Sensitive {
@@ -296,20 +297,26 @@ function withOwnPolicies(stored: Sensitive, entries: Desired["entries"]): Sensit
   return stored.ok ? ok([...stored.value, ...own]) : stored;
 }
 
-/** A secret is rightly missing from a file in git. The policy that masks it stays with it. */
-function sparingSensitive(plan: Plan, prefixes: readonly string[]): Plan {
+/**
+ * A secret is rightly missing from a file in git. A policy that masks or requires approval stays even
+ * if it covers no key, because it also covers the history and later keys.
+ */
+function sparingProtected(plan: Plan, prefixes: readonly string[]): Plan {
   const deletions = plan.steps.filter(({ after }) => after === undefined);
   const secrets = deletions.filter(({ key }) => isSensitive(key, prefixes));
-  const policies = deletions.filter(({ key, before }) => {
-    const prefix = policyScope(key);
-    if (prefix === undefined || !policyIn(before).sensitive) return false;
-    return secrets.some((secret) => isSensitive(secret.key, [prefix]));
-  });
-  const spared = new Set([...secrets, ...policies]);
-  if (spared.size > 0)
+  if (secrets.length > 0)
     say(
-      `Kept ${namesText([...spared].map(({ key }) => key))}: sensitive keys and their policies are not pruned. To delete them, use \`keyhold del\`.`,
+      `Kept ${namesText(secrets.map(({ key }) => key))}: sensitive keys are not pruned. To delete them, use \`keyhold del\`.`,
     );
+  const spared = new Set(secrets);
+  for (const step of deletions) {
+    const prefix = policyScope(step.key);
+    if (prefix === undefined || !removesProtection(policyIn(step.before), {})) continue;
+    spared.add(step);
+    say(
+      `Kept ${step.key}: a policy that masks values or requires approval is not pruned. To delete it, run: ${commandLine("policy rm", [prefix])}`,
+    );
+  }
   return { ...plan, steps: plan.steps.filter((step) => !spared.has(step)) };
 }
 

@@ -465,13 +465,22 @@ describe("apply --prune", () => {
     });
   });
 
-  test("keeps the policy of a key that it keeps, and no other", async () => {
+  test("keeps each policy that masks or requires approval, also without keys, and no other", async () => {
     const { p, run, file } = await seeded();
     await put(`_policies/${p}unused/`, { sensitive: true });
-    const exported = JSON.parse((await run("export --format json --omit-sensitive")).stdout);
-    for (const name of ["secret/", "unused/"]) delete exported.config[`_policies/${p}${name}`];
-    const { stdout } = await run(`apply ${file("all.json", exported)} --prune --dry-run -o raw`);
-    expect(stdout).toBe(`_policies/${p}unused/\n`);
+    await put(`_policies/${p}reviewed/`, { approvalRequired: true });
+    await put(`_policies/${p}limited/`, { keysMax: 1 });
+    const args = `${file("rules.json", { "new/": { keysMax: 2 } })} --prefix _policies/P/ -o raw`;
+    for (const line of [`diff ${args}`, `apply ${args} --prune`]) {
+      const { stdout, stderr } = await run(line);
+      expect(stdout.trim().split("\n").sort()).toEqual([
+        `_policies/${p}limited/`,
+        `_policies/${p}new/`,
+      ]);
+      for (const name of ["secret/", "unused/", "reviewed/"])
+        expect(stderr).toContain(`keyhold policy rm ${p}${name}`);
+    }
+    expect((await run("ls P/secret/")).stdout).not.toContain(mark);
   });
 });
 
