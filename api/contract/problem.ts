@@ -257,7 +257,7 @@ export const serviceErrors: Table<ServiceError> = {
     };
   }),
   rulesOmitted: define("precondition_required", ({ prefix, rules }) => ({
-    detail: `Nothing was written: the policy for ${JSON.stringify(prefix)} would lose ${rules.join(", ")}. To change single rules, use \`keyhold policy update\`, policies.update or PATCH. To replace the whole policy, name its revision in If-Match or the SDK's option expect.`,
+    detail: `Nothing was written: the policy for ${JSON.stringify(prefix)} would lose ${rules.join(", ")}. To change single rules, use \`keyhold policy update\`, policies.update or PATCH. To replace the whole policy, name its revision in If-Match, the SDK's option expect or a condition of the transaction.`,
     extensions: { subcode: "rules_omitted" },
   })),
   protectionOnLease: define("invalid_request", ({ prefix }) =>

@@ -3,6 +3,7 @@
 // conflict it starts again.
 import { type Err, ok, type Result } from "../../src/base/result.ts";
 import {
+  blindPutError,
   type Condition,
   type ConfigRecord,
   checkBlindWrites,
@@ -104,6 +105,16 @@ async function tryOnce(
     .filter((key) => looksConditional(key) && !compared.has(key) && !isGuarded);
   const mayBeBlind = await checkBlindWrites(call.context.service, blind, call.leftMs());
   if (!mayBeBlind.ok) return rejectWithServiceError(mayBeBlind.error);
+  const { clusterVersion } = call.context.service.status();
+  for (const operation of writes) {
+    const { key } = operation;
+    const previous = records.get(key)?.value;
+    if (operation.kind !== "put" || operation.value === undefined || previous === undefined)
+      continue;
+    const omission = blindPutError(clusterVersion, { key, previous, value: operation.value });
+    if (omission !== undefined && !(succeeded && namesRevision(transaction, key)))
+      return rejectWithServiceError(omission);
+  }
   const revision = await write(operations, snapshot.value, call);
   if (!revision.ok) return revision;
   if (revision.value === null) return null;
@@ -118,6 +129,12 @@ async function tryOnce(
     deleted: writes.filter((write) => write.kind === "delete" && recordBefore(write, done) !== null)
       .length,
   });
+}
+
+function namesRevision({ comparisons }: Transaction, key: string): boolean {
+  return comparisons.some(
+    (one) => one.key === key && one.request.target === "MOD" && one.request.result === "EQUAL",
+  );
 }
 
 /**

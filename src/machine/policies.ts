@@ -65,11 +65,17 @@ export function newPolicy(prefix: string, value: Uint8Array): PolicyRecord {
   return { prefix, policy: parsePolicy(value), keys: 0, bytes: 0, countedTo: "" };
 }
 
-/** Whether `after` lacks the approval or the masking that `before` has. */
+/** Which of approval and masking `before` has, and `after` lacks. */
+export function removedProtections(before: Policy, after: Policy): readonly string[] {
+  const lacks = (rule: keyof Policy) => before[rule] === true && after[rule] !== true;
+  return [
+    ...(lacks("approvalRequired") ? ["approval"] : []),
+    ...(lacks("sensitive") ? ["masking"] : []),
+  ];
+}
+
 export function removesProtection(before: Policy, after: Policy): boolean {
-  return (["approvalRequired", "sensitive"] as const).some(
-    (rule) => before[rule] === true && after[rule] !== true,
-  );
+  return removedProtections(before, after).length > 0;
 }
 
 type Rules = { readonly policies?: readonly PolicyRecord[]; readonly clusterVersion: number };

@@ -1,5 +1,7 @@
 /** Reports what a write keeps or leaves behind. Only a lost protection stops the write. */
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
+import { policyIn } from "../../isomorphic/changes/reserved-keys.ts";
+import type { Content } from "../../isomorphic/changes/writes.ts";
 import { lookup } from "../../isomorphic/notices/common.ts";
 import { type KeyLease, leaseNotices, readTimesLeft } from "../../isomorphic/notices/leases.ts";
 import {
@@ -7,6 +9,8 @@ import {
   lostProtection,
   rulesLeftBehind,
 } from "../../isomorphic/notices/rules-left-behind.ts";
+import { removedProtections } from "../../machine/policies.ts";
+import { policyScope } from "../../machine/rule-keys.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
 import { formatDuration } from "../terminal/text.ts";
@@ -45,4 +49,27 @@ export async function rejectLostProtection(
   const lost = await lostProtection(client, copies, options);
   if (!lost.ok) return failWith("reading the policies", lost.error);
   return lost.value === undefined ? undefined : fail("usage", `nothing was written. ${lost.value}`);
+}
+
+type Overwrite = {
+  readonly key: string;
+  readonly before: Partial<Content> | undefined;
+  readonly after: Partial<Content> | undefined;
+};
+
+/** Such as `approval from _policies/prod/`, for each overwritten policy that loses a protection. */
+export function weakenedPolicies(changes: readonly Overwrite[]): readonly string[] {
+  return changes.flatMap(({ key, before, after }) => {
+    if (after === undefined || policyScope(key) === undefined) return [];
+    const removed = removedProtections(policyIn(before), policyIn(after));
+    return removed.length === 0 ? [] : [`${removed.join(" and ")} from ${key}`];
+  });
+}
+
+/** The node would accept these writes, because they name the revisions that they replace. */
+export function failWeakening(weakened: readonly string[], alternative = ""): Exit {
+  return fail(
+    "usage",
+    `nothing was written: that would remove ${weakened.join(", ")}. To change or remove single rules, use \`keyhold policy update\`${alternative}`,
+  );
 }

@@ -42,7 +42,7 @@ export function defineApply(command: Command): void {
     )
     .option(
       "--force",
-      "overwrite keys that changed after the export, that differ from another store's export, or that differ only in their order",
+      "overwrite keys that changed after the export, that differ from another store's export, or that differ only in their order, and policies that lose approval or masking",
     )
     .addOption(amendOption())
     .addOption(dropRolloutOption())

@@ -24,7 +24,13 @@ import {
 import { transactionWritesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
-import { rejectLostProtection, sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
+import {
+  failWeakening,
+  rejectLostProtection,
+  sayKeptLeases,
+  sayRulesLeftBehind,
+  weakenedPolicies,
+} from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { excludeOption, proposeAndReport, sayLeftOut } from "../documents/leaving-out.ts";
 import { failTooLarge, proposeTransaction } from "../documents/propose.ts";
@@ -138,6 +144,10 @@ async function copy(
   const items = copies.map((one) => ({ from: one.entry.key, to: one.to }));
   const rejected = await rejectLostProtection(client, items, { moves });
   if (rejected !== undefined) return rejected;
+  const weakened = weakenedPolicies(
+    copies.map(({ entry, to, replaces }) => ({ key: to, before: replaces, after: entry })),
+  );
+  if (weakened.length > 0) return failWeakening(weakened);
   if (flags.propose && !moves) {
     const changes = copies.filter(isChange).map(asProposedChange);
     if (changes.length > transactionWritesMax) return failTooLarge(changes.length);

@@ -11,7 +11,7 @@ import {
   type Procedure,
   type Situation,
 } from "../../isomorphic/doctor/procedure.ts";
-import { roleFindings } from "../../isomorphic/doctor/roles.ts";
+import { leasedPolicyFindings, roleFindings } from "../../isomorphic/doctor/roles.ts";
 import { limitTextsOf, surveyOf } from "../../isomorphic/doctor/survey.ts";
 import { requirementsOf, viewIn } from "../../isomorphic/doctor/view.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
@@ -25,6 +25,7 @@ import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { paragraph, writeLines } from "../terminal/output.ts";
 import { column, type Table } from "../terminal/table.ts";
 import { commandLine } from "../terminal/text.ts";
+import { policySetLine } from "./policy.ts";
 
 type Flags = S3Flags & {
   readonly backups?: string;
@@ -101,6 +102,7 @@ async function diagnose(session: Session<Flags>): Promise<Exit> {
       ...(await clientFindings(client, commandLine)),
       ...(await adminTokenFindings(client, Date.now())),
       ...(await roleFindings(client)),
+      ...(await leasedPolicyFindings(client, policySetLine)),
     );
   const location = flags.backups || (hasLeader ? undefined : process.env["KEYHOLD_BACKUP_TO"]);
   // With no response and no mention of a disaster, the endpoints are the likely mistake.

@@ -328,7 +328,9 @@ export function definePrincipal(command: Command): void {
       }),
     );
   withClusterFlags(command.command("rm"), "table")
-    .description("delete a principal and its tokens, and end its waits, rollouts and requests")
+    .description(
+      "delete a principal and its tokens, and end its waits, rollouts and change requests",
+    )
     .argument("<name>", "principal name")
     .addHelpText("after", examples("keyhold principal rm invoices"))
     .action(

@@ -186,3 +186,19 @@ async function policyAt(
   const read = await client.config.policies.get(prefix, { revision });
   return read.ok ? Object(read.value.value) : undefined;
 }
+
+/** The `policy set` that writes these rules. */
+export function policySetLine(prefix: string, policy: Policy): string {
+  const flags = policyDifferences({}, policy).flatMap(({ rule, after }) => {
+    const flag = `--${flagNames[rule as keyof Policy]}`;
+    if (after === true) return [flag];
+    return [flag, rule === "keptMsMax" ? lifetimeText(Number(after)) : String(after)];
+  });
+  return commandLine("policy set", [prefix], flags);
+}
+
+/** As `--keep-for` takes it, which is whole days for more than one. */
+function lifetimeText(ms: number): string {
+  const dayMs = 86_400_000;
+  return ms < dayMs ? `${ms}ms` : `${Math.ceil(ms / dayMs)}d`;
+}

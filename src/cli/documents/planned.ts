@@ -42,7 +42,13 @@ import {
   type ShowValue,
 } from "../cluster/masking.ts";
 import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
-import { rejectLostProtection, sayKeptLeases, sayRulesLeftBehind } from "../cluster/notices.ts";
+import {
+  failWeakening,
+  rejectLostProtection,
+  sayKeptLeases,
+  sayRulesLeftBehind,
+  weakenedPolicies,
+} from "../cluster/notices.ts";
 import { readPermits } from "../cluster/permits.ts";
 import { allItems, type Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -398,7 +404,7 @@ export function reportOf(
 
 /** Prints `report`, and then writes the plan of a file, proposes it, or predicts either. */
 export async function writeOrPropose(
-  session: Session<ProposeFlags & { readonly dryRun?: true }>,
+  session: Session<ProposeFlags & { readonly dryRun?: true; readonly force?: true }>,
   planned: Planned,
   report: CheckedReport,
 ): Promise<Exit | number> {
@@ -411,6 +417,10 @@ export async function writeOrPropose(
   );
   const rejected = await rejectLostProtection(client, copies, { moves: false });
   if (rejected !== undefined) return rejected;
+  const weakened = weakenedPolicies(steps);
+  if (weakened.length > 0 && flags.force !== true)
+    return failWeakening(weakened, ". If the file is meant to remove that, pass --force");
+  for (const text of weakened) say(`The file removes ${text}.`);
   // The formats for programs hold one document, which is then the change request.
   if (!proposes || flags.dryRun || format === "table") await print(report);
   await sayRulesLeftBehind(client, copies);

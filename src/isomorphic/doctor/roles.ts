@@ -1,6 +1,7 @@
 /** Stored roles and policies that do less than their authors may expect. */
 import type { Grant, KeyholdClient } from "../../../openapi/client/index.ts";
 import { correctedGrant, grantText, includes, scopeOfGrant } from "../../machine/grants.ts";
+import { type Policy, removedProtections } from "../../machine/policies.ts";
 import { correctedPrefix, policyRoot } from "../../machine/rule-keys.ts";
 import { allOf } from "./admin-tokens.ts";
 import type { Finding } from "./finding.ts";
@@ -17,6 +18,22 @@ export async function roleFindings({
     ...(roles.ok ? [...editorFindings(roles.value), ...roles.value.flatMap(spellingFindings)] : []),
     ...(policies.ok ? policies.value.items.flatMap(policyFindings) : []),
   ];
+}
+
+/** Whoever can end such a lease removes the protection. Cluster version 15 accepts no new ones. */
+export async function leasedPolicyFindings(
+  { config }: Pick<KeyholdClient, "config">,
+  setLine: (prefix: string, policy: Policy) => string,
+): Promise<readonly Finding[]> {
+  const listed = await allOf((page) => config.list({ prefix: policyRoot, ...page }));
+  return (listed.ok ? listed.value : []).flatMap((item): readonly Finding[] => {
+    const [prefix, policy] = [item.key.slice(policyRoot.length), Object(item.value) as Policy];
+    const protections = removedProtections(policy, {});
+    if (item.leaseId === null || protections.length === 0) return [];
+    const what = `the policy for ${JSON.stringify(prefix)} loses its ${protections.join(" and ")} when the lease ${item.leaseId} ends`;
+    const help = `write it without a lease: \`${setLine(prefix, policy)}\``;
+    return [{ level: "warning", what, help }];
+  });
 }
 
 /** Most such roles are meant to be so. The finding therefore needs no action. */

@@ -15,20 +15,25 @@ import { valueBytesOf } from "../types.ts";
 import { schemasSinceVersion } from "../versions.ts";
 import { approvalError, type Writer } from "./change-requests.ts";
 import type { KeyChange } from "./key-change.ts";
-import { weakeningError } from "./protections.ts";
+import { omittedRulesError, weakeningError } from "./protections.ts";
 
 /**
  * Returns an error if a policy rejects the changes of a command. `isConditional` says whether a key
- * has a precondition.
+ * has a precondition, and `namesRevision` whether that is the key's own revision.
  */
 export function policyError(
   draft: Writer,
   changes: readonly KeyChange[],
   isConditional: (key: string) => boolean,
+  namesRevision: (key: string) => boolean = () => false,
 ): CommandError | undefined {
   for (const change of changes) {
     const denial = weakeningError(draft, change);
     if (denial !== undefined) return denial;
+  }
+  for (const change of changes) {
+    const omission = omittedRulesError(draft, change);
+    if (omission !== undefined && !namesRevision(change.key)) return omission;
   }
   for (const { prefix, policy, keys, bytes } of draft.meta.policies ?? []) {
     const under = changes.filter(({ key }) => governs("writes", prefix, key));

@@ -40,14 +40,29 @@ export function leasedProtectionError(writer: Writer, put: KeyChange): CommandEr
     : undefined;
 }
 
-/** Checks a put without a precondition, whose author may never have seen the rules that it omits. */
+/** Checks a change whose author may never have seen the rules that it omits. */
 export function omittedRulesError(writer: Writer, put: KeyChange): CommandError | undefined {
+  if (put.version === undefined || put.review?.state === "approved") return undefined;
   const policy = policyChangeOf(writer, put);
-  if (policy === undefined) return undefined;
-  const rules = policyDifferences(policy.before, policy.after)
-    .filter(({ after }) => after === undefined)
+  return policy && omissionIn(policy);
+}
+
+/**
+ * As `omittedRulesError`, for a gateway that adds a condition on the revision of `previous`, which
+ * the state machine would take for the client's own.
+ */
+export function blindPutError(
+  clusterVersion: number,
+  { key, previous, value }: { key: string; previous: Uint8Array; value: Uint8Array },
+): CommandError | undefined {
+  const prefix = policyScope(key);
+  if (prefix === undefined || clusterVersion < protectedPoliciesSinceVersion) return undefined;
+  return omissionIn({ prefix, before: parsePolicy(previous), after: parsePolicy(value) });
+}
+
+function omissionIn({ prefix, before, after }: PolicyChange): CommandError | undefined {
+  const rules = policyDifferences(before, after)
+    .filter((difference) => difference.after === undefined)
     .map(({ rule }) => rule);
-  if (rules.length === 0) return undefined;
-  // A precondition would not help a caller that lacks the permission.
-  return weakeningError(writer, put) ?? { kind: "rulesOmitted", prefix: policy.prefix, rules };
+  return rules.length === 0 ? undefined : { kind: "rulesOmitted", prefix, rules };
 }

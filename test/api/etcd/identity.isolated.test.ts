@@ -117,4 +117,21 @@ describe("with authentication", () => {
       expect((await ask(path, request, editor)).body, path).toMatchObject({ code: 7 });
     expect((await ask("/kv/deleterange", { key }, guarded.admin)).status).toBe(200);
   });
+
+  test("an administrator removes a rule only with a comparison of the policy's revision", async () => {
+    const send = (path: string, request: object) => ask(path, request, guarded.admin);
+    const key = "<_policies/guarded/>";
+    const { header } = (await send("/kv/put", { key, value: btoa('{"sensitive":true}') })).body;
+    const put = { key, value: btoa("{}") };
+    const putIf = (comparison: object) =>
+      send("/kv/txn", { compare: [{ key, ...comparison }], success: [{ request_put: put }] });
+    for (const { body } of [
+      await send("/kv/put", put),
+      await send("/kv/put", { ...put, prev_kv: true }),
+      await putIf({ target: "MOD", result: "GREATER", mod_revision: 0 }),
+    ])
+      expect(body.message).toContain("would lose sensitive");
+    const replaced = await putIf({ target: "MOD", mod_revision: header.revision });
+    expect(replaced.body.succeeded).toBe(true);
+  });
 });

@@ -148,11 +148,15 @@ export function* withIncident(random: RandomStream): Scenario {
   ] as const;
   yield { kind: "rolePut", name, grants };
   yield { kind: "principalPut", name, roles: [name] };
-  const policy = random.chance(0.8)
-    ? make.put(policyKey, '{"approvalRequired":true}')
-    : make.put(policyKey, "{}", {
-        precondition: { kind: random.pick(["exists", "none"] as const) },
-      });
+  let policy = make.put(policyKey, '{"approvalRequired":true}');
+  if (random.chance(0.2)) {
+    const set = yield { ...policy, contentType: "application/json" };
+    const precondition =
+      set !== undefined && "modRevision" in set && random.chance(0.6)
+        ? ({ kind: "modRevision", revision: set.modRevision } as const)
+        : { kind: random.pick(["exists", "none"] as const) };
+    policy = make.put(policyKey, "{}", { precondition });
+  }
   yield { ...policy, contentType: "application/json" };
 
   for (let left = random.integer(1, 3); left > 0; left--) {

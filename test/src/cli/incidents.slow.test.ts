@@ -245,7 +245,9 @@ test("policy set fails if it would remove a rule, and the SDK removes one only w
 
 test("the history of a prefix shows a reader what its policy lost, and scripts only on request", async () => {
   await protect("prod/shown/");
-  unwrap(await client.config.policies.set("prod/shown/", { keysMax: 5 }, { expect: "exists" }));
+  unwrap(
+    await client.config.policies.update("prod/shown/", { keysMax: 5, approvalRequired: null }),
+  );
   const history = async (...args: string[]) =>
     (await runAs(writer, "history", "prod/shown/", ...args)).stdout;
   expect(await history()).toMatch(

@@ -393,11 +393,12 @@ function ruleBodyOf(
         { keysMax: ttlMs % 3 },
         { bytesMax: ttlMs % 7 },
       ];
+      const revision = model.keys.find(({ key }) => key === place)?.record.modRevision;
       return stale
         ? make.remove(place)
         : make.put(place, JSON.stringify(demands[pick % 7] ?? { approvalRequired: true }), {
-            // Only a conditional put can remove a rule.
-            precondition: { kind: model.keys.some(({ key }) => key === place) ? "exists" : "none" },
+            // Only a put that names the revision can remove a rule.
+            precondition: revision ? { kind: "modRevision", revision } : { kind: "none" },
           });
     }
     case "stage":

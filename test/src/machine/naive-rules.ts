@@ -18,6 +18,7 @@ export type Wanted = {
   readonly key: string;
   readonly version?: Omit<Version, "key" | "author">;
   readonly isConditional: boolean;
+  readonly namesRevision?: boolean;
 };
 
 const textOf = (value: Uint8Array) => Buffer.from(value).toString();
@@ -38,6 +39,14 @@ export function breachOf(
       version === undefined ? [] : [{ key, record: version }],
     ),
   ];
+  for (const one of wanted) {
+    const old = policiesIn(keys).find(({ prefix }) => `_policies/${prefix}` === one.key);
+    if (old === undefined || one.version === undefined || one.namesRevision) continue;
+    const text = textOf(one.version.value);
+    const rules = Object.keys(old.policy).filter((rule) => !text.includes(`"${rule}"`));
+    if (rules.length > 0 && stagedAs(keys, wanted, one) === undefined)
+      return { kind: "rulesOmitted", prefix: old.prefix, rules };
+  }
   for (const { prefix, policy } of policiesIn(keys)) {
     const under = wanted.filter(({ key }) => key.startsWith(prefix));
     if (policy.preconditionRequired && under.some((one) => !one.isConditional))

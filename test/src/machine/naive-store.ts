@@ -204,6 +204,7 @@ export abstract class NaiveStore {
       key: body.key,
       version: body,
       isConditional: hasCondition(body),
+      namesRevision: body.precondition.kind === "modRevision",
     });
     if (breach !== undefined) return breach;
     const untied = this.#untied(body.key, leaseId, old);
@@ -323,6 +324,11 @@ export abstract class NaiveStore {
         isConditional:
           "guard" in body ||
           (first < 0 && conditions.some((one) => one.kind === "fence" || one.key === write.key)),
+        namesRevision:
+          first < 0 &&
+          conditions.some(
+            (one) => one.key === write.key && one.precondition?.kind === "modRevision",
+          ),
         ...(write.kind === "put" && { version: write }),
       }));
     const isNamed = (key: string) =>

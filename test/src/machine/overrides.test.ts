@@ -178,7 +178,10 @@ describe("the audit log has a record of a policy", () => {
     const machine = protectedStore();
     machine.do(
       make.put(policyKey, '{"keptVersionsMax":50,"sensitive":false}', {
-        precondition: { kind: "exists" },
+        precondition: {
+          kind: "modRevision",
+          revision: machine.tables.get("config", policyKey).modRevision,
+        },
       }),
     );
     expect(lastRecord(machine)).toMatchObject({

@@ -6,6 +6,9 @@ import { certified, MachineFixture, make } from "./machine-fixture.ts";
 
 const key = "_policies/prod/";
 const exists = { precondition: { kind: "exists" } } as const;
+const seen = ({ tables }: MachineFixture) => ({
+  precondition: { kind: "modRevision", revision: tables.get("config", key).modRevision } as const,
+});
 const manage: Grant = { kind: "config", verbs: ["manage"], exact: key };
 
 /** The caller may write and delete every key, and may manage the keys that the policy governs. */
@@ -36,12 +39,14 @@ function approvalOf(machine: MachineFixture, contentType: string): CommandBody {
 }
 
 const removals: Record<string, (machine: MachineFixture) => CommandBody> = {
-  "a put": () => make.put(key, "{}", exists),
-  "a put of false": () => make.put(key, '{"approvalRequired":false,"sensitive":false}', exists),
-  "an override": () => ({ ...make.put(key, "{}", exists), override: "an incident" }),
+  "a put": (machine) => make.put(key, "{}", seen(machine)),
+  "a put of false": (machine) =>
+    make.put(key, '{"approvalRequired":false,"sensitive":false}', seen(machine)),
+  "an override": (machine) => ({ ...make.put(key, "{}", seen(machine)), override: "an incident" }),
   "a delete": () => make.remove(key),
   "a delete of a prefix": () => make.removeRange(""),
-  "a transaction's put": () => make.transaction([], { [key]: "{}" }),
+  "a transaction's put": (machine) =>
+    make.transaction([{ kind: "key", key, ...seen(machine) }], { [key]: "{}" }),
   "a transaction's delete": () => make.transaction([], { [key]: null }),
   "an approved put": (machine) => approvalOf(machine, "application/json"),
   "an approved delete": (machine) => approvalOf(machine, deletionType),
@@ -65,7 +70,7 @@ describe.each(["approvalRequired", "sensitive"])("%s", (rule) => {
   test("an editor can add it, and change the other rules beside it", () => {
     const machine = editing({ keysMax: 1 });
     for (const next of [{ ...policy, keysMax: 2 }, policy])
-      expect(machine.run(make.put(key, JSON.stringify(next), exists)).ok).toBe(true);
+      expect(machine.run(make.put(key, JSON.stringify(next), seen(machine))).ok).toBe(true);
   });
 
   test("no caller can put it on a lease, or add it to a policy that is on one", () => {
@@ -74,8 +79,12 @@ describe.each(["approvalRequired", "sensitive"])("%s", (rule) => {
     const put = (target: string) => make.put(target, JSON.stringify(policy), { lease });
     machine.do(make.put(key, '{"keysMax":1}', { lease }));
     machine.caller = null;
-    const inTransaction = { ...make.transaction([], {}), writes: [{ ...put(key), kind: "put" }] };
-    for (const body of [{ ...put(key), ...exists }, inTransaction])
+    const conditions = [{ kind: "key", key, ...seen(machine) }];
+    const inTransaction = {
+      ...make.transaction(conditions, {}),
+      writes: [{ ...put(key), kind: "put" }],
+    };
+    for (const body of [{ ...put(key), ...seen(machine) }, inTransaction])
       expect(machine.run(body).error).toEqual({ kind: "protectionOnLease", prefix: "prod/" });
 
     for (const [version, isAllowed] of [
@@ -109,6 +118,36 @@ test("a put without a precondition can add and change rules, but removes none", 
     rules: ["keysMax", "commentRequired"],
   });
   machine.do(make.put(key, '{"keysMax":5,"commentRequired":true,"bytesMax":9}'));
-  machine.do(make.put(key, "{}", exists));
+  machine.do(make.put(key, "{}", seen(machine)));
   editing({ keysMax: 0 }, { version: 14 }).do(make.put(key, "{}"));
+});
+
+test.each<[string, (machine: MachineFixture) => CommandBody]>([
+  ["a put if the key exists", () => make.put(key, "{}", exists)],
+  ["a transaction without conditions", () => make.transaction([], { [key]: "{}" })],
+  [
+    "a transaction if the key exists",
+    () => make.transaction([{ kind: "key", key, ...exists }], { [key]: "{}" }),
+  ],
+  [
+    "the other branch of a transaction",
+    (machine) => {
+      const conditions = [
+        { kind: "key", key, ...seen(machine) },
+        { kind: "key", key: "missing", ...exists },
+      ];
+      const body = make.transaction(conditions, { [key]: "{}" });
+      return { ...body, writes: [], otherwise: body.writes };
+    },
+  ],
+])("%s removes no rule, even with manage", (_, write) => {
+  const policy = { approvalRequired: true };
+  const machine = editing(policy, { more: [manage] });
+  expect(machine.run(write(machine)).error).toEqual({
+    kind: "rulesOmitted",
+    prefix: "prod/",
+    rules: ["approvalRequired"],
+  });
+  const older = editing(policy, { version: 14 });
+  expect(older.run(write(older)).ok).toBe(true);
 });

@@ -106,11 +106,15 @@ export class Draws {
   #policyChange(): CommandBody {
     const [key, policy] = this.#one(Object.entries(protections));
     const text = JSON.stringify(this.#one([{}, { ...policy, keysMax: 99 }]));
+    const revision = this.#world.fixture.tables.get("config", key).modRevision;
+    const precondition = { kind: "modRevision", revision } as const;
     return this.#one([
-      { ...make.put(key, text, { precondition: { kind: "exists" } }), ...this.#terms() },
+      { ...make.put(key, text, { precondition }), ...this.#terms() },
       make.remove(key),
       make.removeRange("_policies/"),
-      make.transaction([], { [key]: this.#one([text, null]) }),
+      make.transaction(this.#one([[], [{ kind: "key", key, precondition }]]), {
+        [key]: this.#one([text, null]),
+      }),
     ]);
   }
 
