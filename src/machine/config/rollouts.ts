@@ -4,6 +4,7 @@
  */
 import { at } from "../../base/assert.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
+import type { Permission } from "../caller.ts";
 import { grantorsOf } from "../identity/ended-access.ts";
 import { one } from "../identity/permissions.ts";
 import type { Draft } from "../state/draft.ts";
@@ -27,6 +28,17 @@ export function hasUnreachableStep(steps: Rollout["steps"]): boolean {
   return steps.slice(0, -1).some(({ forMs }) => forMs === null);
 }
 
+/** What the principal that starts a rollout needs for each of its steps. */
+export function permissionsToRoll(
+  key: string,
+  { metadata }: Pick<ConfigRecord, "metadata">,
+): readonly Permission[] {
+  return [
+    ...one("config", "write", key),
+    ...(metadata?.override ? one("config", "override", key) : []),
+  ];
+}
+
 /** Call it for each change of a key. */
 export function noteRollouts(draft: Draft, { key, previous, version }: KeyChange): void {
   const { meta } = draft;
@@ -39,7 +51,7 @@ export function noteRollouts(draft: Draft, { key, previous, version }: KeyChange
     const { forMs } = at(steps, step);
     const deadlineMs = forMs === null ? null : toClusterTimeMs(clusterTimeMs + forMs);
     const by =
-      step === 0 ? grantorsOf(draft, one("config", "write", key)) : grantors && { grantors };
+      step === 0 ? grantorsOf(draft, permissionsToRoll(key, version)) : grantors && { grantors };
     const running = { key, healthKey, deadlineMs, failed: false, ...by };
     meta.rollouts = [...(meta.rollouts ?? []), running];
   }

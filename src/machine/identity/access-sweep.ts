@@ -9,7 +9,7 @@ import { decided } from "../config/change-requests.ts";
 import { liveLease } from "../leases/due.ts";
 import { endWait } from "../leases/endings.ts";
 import { accessSweepWorkMax } from "../limits.ts";
-import { permissionsToWait } from "../locks/waiters.ts";
+import { grantorsOfWait, permissionsToWait } from "../locks/waiters.ts";
 import { stagedRoot } from "../rule-keys.ts";
 import { begin, commit, type Draft, valueBytesPerRow } from "../state/draft.ts";
 import { keyAfter, lockOfWaiter } from "../state/keys.ts";
@@ -59,7 +59,10 @@ function visitWait(draft: Draft, from: string): string | undefined {
   if (lease === undefined) return key;
   const waiter = { name: lockOfWaiter(key), record };
   const required = permissionsToWait(waiter);
-  if (isOrphanedLease(meta, lease) || !isStillGranted(draft, record.grantors, required))
+  if (
+    isOrphanedLease(meta, lease) ||
+    !isStillGranted(draft, grantorsOfWait(draft, record), required)
+  )
     endWait(draft, { ...waiter, reason: "cancelled" });
   return key;
 }

@@ -71,6 +71,20 @@ export function grantorsOf(
   return grantors === undefined ? {} : { grantors };
 }
 
+/**
+ * The grantors of a wait or a rollout that has recorded none, as before `endedAccessSinceVersion`. A
+ * name with a colon, or without a principal, may be that of a person whose roles come from groups.
+ */
+export function assumedGrantors(
+  { tables, meta }: Draft,
+  author: string | null,
+): readonly string[] | undefined {
+  if (meta.clusterVersion < endedAccessSinceVersion || author === null) return undefined;
+  // An author with a display name has no principal of that name.
+  const isPlain = !author.includes(":") && tables.get("principals", author) !== undefined;
+  return isPlain ? [author] : undefined;
+}
+
 /** Whether the current roles of `grantors` have the permissions. True if none were recorded. */
 export function isStillGranted(
   draft: Draft,

@@ -3,10 +3,12 @@
 
 import { extended } from "../../base/objects.ts";
 import { ok } from "../../base/result.ts";
+import { isStillGranted } from "../identity/ended-access.ts";
 import { stillWaits } from "../leases/due.ts";
 import { renewLease } from "../leases/leases.ts";
+import { accessSweepWorkMax } from "../limits.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
-import { keyAfter, waitersOf } from "../state/keys.ts";
+import { keyAfter, waiterKey, waitersOf } from "../state/keys.ts";
 import { amendRequest } from "../state/requests.ts";
 import {
   type LockHold,
@@ -19,7 +21,7 @@ import { finalGrantRenewsSinceVersion } from "../versions.ts";
 import { canGrant, grant, readLock } from "./locks.ts";
 import { advanceSet } from "./sets.ts";
 import { termsOf } from "./terms.ts";
-import { leaveQueue, type Waiter } from "./waiters.ts";
+import { grantorsOfWait, leaveQueue, permissionsToWait, type Waiter } from "./waiters.ts";
 
 /**
  * After a hold has ended, grants the lock to as many of the first live waiters as the limits allow,
@@ -47,6 +49,7 @@ export function handOver(
  * however many waiters have expired.
  */
 export function grantAfterDequeue(draft: Draft, name: string, ended: Ticket): void {
+  const isLive = livenessIn(draft, name);
   for (let after = ended; ; ) {
     const lock = readLock(draft.tables, name);
     const newest = lock.holders.at(-1);
@@ -58,7 +61,7 @@ export function grantAfterDequeue(draft: Draft, name: string, ended: Ticket): vo
     });
     const record = first?.[1];
     // A waiter ahead of the one that left was blocked before, and still is.
-    if (record === undefined || record.ticket < after || !stillWaits(draft, record)) return;
+    if (record === undefined || record.ticket < after || !isLive(record)) return;
     if (!grantNext(draft, { name, record })) return;
     after = record.ticket;
   }
@@ -103,6 +106,32 @@ function queueStartOf({ sets }: LockRecord, hold: LockHold): Ticket {
   return toTicket(Math.min(start, sets?.after ?? start));
 }
 
+/**
+ * Returns the check whether a waiter of this lock may be granted it. During a sweep, one that has
+ * lost the permission may not. It also loses its grantors, so that the sweep ends it even if the
+ * permission returns, because the queue has moved on. Beyond a limited number, such a wait would
+ * last until its timeout.
+ */
+function livenessIn(draft: Draft, name: string): (record: WaiterRecord) => boolean {
+  if (draft.meta.accessSweep === undefined) return (record) => stillWaits(draft, record);
+  const known = new Map<string, boolean>();
+  let marksLeft = accessSweepWorkMax;
+  return (record) => {
+    if (!stillWaits(draft, record)) return false;
+    const grantors = grantorsOfWait(draft, record);
+    const question = JSON.stringify([grantors, record.set?.names]);
+    const isGranted =
+      known.get(question) ?? isStillGranted(draft, grantors, permissionsToWait({ name, record }));
+    known.set(question, isGranted);
+    if (!isGranted && grantors?.length !== 0 && marksLeft > 0) {
+      marksLeft -= 1;
+      draft.work += 1;
+      draft.tables.put("waiters", waiterKey(name, record.ticket), { ...record, grantors: [] });
+    }
+    return isGranted;
+  };
+}
+
 /** Rows read at a time after a first one that is due. */
 const waitersPerRead = 64;
 
@@ -110,12 +139,13 @@ const waitersPerRead = 64;
 function headOf(draft: Draft, name: string, start: Ticket): WaiterRecord | undefined {
   const { tables } = draft;
   if (readLock(tables, name).queueLength === 0) return undefined;
+  const isLive = livenessIn(draft, name);
   let range = waitersOf(name, start);
   for (let limit = 1; ; limit = waitersPerRead) {
     let last: string | undefined;
     let count = 0;
-    for (const [key, record] of tables.range("waiters", extended(range, { limit }))) {
-      if (stillWaits(draft, record)) return record;
+    for (const [key, record] of [...tables.range("waiters", extended(range, { limit }))]) {
+      if (isLive(record)) return record;
       last = key;
       count += 1;
     }

@@ -5,7 +5,7 @@ import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Permission } from "../caller.ts";
 import type { Change } from "../change.ts";
 import type { LockAcquired } from "../command.ts";
-import { grantorsOf } from "../identity/ended-access.ts";
+import { assumedGrantors, grantorsOf } from "../identity/ended-access.ts";
 import { one } from "../identity/permissions.ts";
 import { putDeadline } from "../leases/due.ts";
 import { addHolding } from "../leases/holdings.ts";
@@ -73,6 +73,13 @@ export function permissionsToWait(waiter: {
   return (waiter.record.set?.names ?? [waiter.name]).flatMap((name) =>
     one("lock", "acquire", name),
   );
+}
+
+/** Whose roles must still allow the wait. */
+export function grantorsOfWait(draft: Draft, record: WaiterRecord): readonly string[] | undefined {
+  if (record.grantors !== undefined) return record.grantors;
+  const lease = draft.tables.get("leases", leaseKey(record.leaseId));
+  return assumedGrantors(draft, lease?.principal ?? null);
 }
 
 /** Stores a waiter at the position of its ticket, and returns the length of the queue. */

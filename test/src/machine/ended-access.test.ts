@@ -239,6 +239,66 @@ test.each([
   expect(store.as(caller, make.renew(leaseId)).renewals[0].ttlMs).toBe(10_000);
 });
 
+test.each([
+  ["a principal ends", "ann", [0, "1"]],
+  ["a person continues", { ...person, credential: { ...credential, displayName: null } }, [1, "2"]],
+])("with the permission, what began at cluster version 14 for %s", (_, caller, expected) => {
+  const store = new Store(14);
+  store.do({ kind: "principalPut", name: person.name, roles: [] });
+  for (const [name, by] of [
+    ["lost", caller],
+    ["kept", "anna"],
+  ]) {
+    store.do(make.acquire(name));
+    store.as(by, make.acquire(name, long));
+    store.do(make.put(name, "1"));
+    store.as(by, make.rollout(name, "2", { steps }));
+  }
+  store.apply({ kind: "clusterVersion", version: 15 });
+  store.do({ ...creation, roles: [] });
+  store.advance(1_000).tick();
+  const stateOf = (name: string) => [store.tables.get("locks", name).queueLength, store.text(name)];
+  expect([stateOf("lost"), stateOf("kept")]).toEqual([expected, [1, "2"]]);
+});
+
+test.each([1, 600])(
+  "%i waits without the permission are passed over before the sweep reaches them",
+  (count) => {
+    const store = new Store();
+    store.delaySweeps();
+    const { leaseId, fence } = store.do(make.acquire("l"));
+    for (let i = 0; i < count; i++) store.as("ann", make.acquire("l", { ...long, owner: "ann" }));
+    store.as("anna", make.acquire("l", { ...long, owner: "anna" }));
+    store.do({ ...creation, roles: [] });
+    store.do(make.release("l", leaseId, fence));
+    expect([store.owners("l"), hasBacklog(store.tables)]).toEqual([["anna"], true]);
+    // A wait that was passed over ends, even if the permission returns.
+    if (count === 1) store.do(creation);
+    store.settle();
+    expect(store.tables.get("locks", "l").queueLength).toBe(0);
+  },
+);
+
+test.each([
+  ["continues while its author has that permission", false, "2"],
+  ["ends when its author loses that permission", true, "1"],
+])("a rollout that an override has started %s", (_, isLost, expected) => {
+  const store = new Store();
+  const more = { kind: "config", verbs: ["override"], prefix: "" };
+  store.do({ kind: "rolePut", name: "ann", grants: [...grants, more] });
+  for (const key of ["p/timed", "p/manual"]) store.do(make.put(key, "1"));
+  store.do(make.put("_policies/p/", '{"approvalRequired":true}'));
+  const override = "an incident";
+  store.as("ann", { ...make.rollout("p/timed", "2", { steps: [...steps, ...steps] }), override });
+  store.as("ann", { ...make.rollout("p/manual", "2"), override });
+  store.advance(1_000).tick();
+  if (isLost) store.do({ kind: "rolePut", name: "ann", grants });
+  store.advance(1_000).tick();
+  const precondition = { kind: "none" };
+  store.as("ann", { kind: "rolloutEnd", key: "p/manual", outcome: "promoted", precondition });
+  expect([store.text("p/timed"), store.text("p/manual")]).toEqual([expected, expected]);
+});
+
 describe("a lease without a principal", () => {
   const renewed = (store: Store, caller: string, ...ids: string[]) =>
     store.as(caller, make.renew(...ids)).renewals.map(({ ttlMs }) => ttlMs !== null);

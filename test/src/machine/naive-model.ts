@@ -15,6 +15,7 @@ import {
   toRevision,
   toTicket,
 } from "../../../src/machine/types.ts";
+import { certified } from "./machine-fixture.ts";
 import { NaiveLocks } from "./naive-locks.ts";
 import type { Body, Hold, Lease, Wait } from "./naive-records.ts";
 import { admits, byText, heldBy, optional } from "./naive-records.ts";
@@ -180,7 +181,10 @@ export class NaiveModel extends NaiveLocks {
       (byText(one.name, name) || one.ticket - ticket) > 0;
     for (let [wait] = inOrder(); wait !== undefined; ) {
       const position = { ...wait };
-      const { caller, set, leaseId } = wait;
+      const { set, leaseId } = wait;
+      const name = this.lease(leaseId)?.principal;
+      const isKnown = this.identity.principals.some((one) => one.name === name);
+      const caller = wait.caller ?? (isKnown ? certified(name) : null);
       const isAllowed = (set?.names ?? [wait.name]).every((name) =>
         this.identity.may(caller, { verb: "acquire", kind: "lock", name }),
       );

@@ -123,6 +123,9 @@ export function createWorld() {
     const wait = make.acquire(name, { ttlMs, waitMs: ttlMs, owner: `waiter for ${name}` });
     tickets.push({ name, ticket: fixture.do(wait).ticket });
   }
+  // The waits must last whatever role `me` has, so they rest on that of `other`.
+  for (const [row, waiter] of [...fixture.tables.range("waiters", {})])
+    fixture.tables.put("waiters", row, { ...waiter, grantors: [other.name] });
 
   // Only now, or the values above would have had to be checked against the one that is named like a
   // schema.
