@@ -56,6 +56,8 @@ const groups: Record<string, Record<string, string>> = {
     Roles: `${count(machine.rolesMax)}, each with ${machine.grantsPerRoleMax} grants`,
     Principals: `${count(machine.principalsMax)}, each with ${machine.rolesPerPrincipalMax} roles`,
     Tokens: count(machine.tokensMax),
+    "Audit records": `${count(machine.auditRecordsMax)} in each of four groups. A group takes about 3 MB, or 41 MB if all are large changes of roles.`,
+    "Permissions in one audit record": `${bytes(machine.auditedListBytesMax)} of added ones, and as much of removed ones, the widest first`,
   },
   Watches: {
     "Targets of one watch": count(targetsMax),

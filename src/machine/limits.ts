@@ -199,9 +199,12 @@ export const claimedHoldingsMax = 2 * holdingsPerLeaseMax;
 export const overrideReasonBytesMax = 256;
 /** Keys that the audit record of an override names. The history of its revision has all. */
 export const overriddenKeysListedMax = 4;
-/** Characters of the permissions that an audit record lists as added, and again as removed. */
-export const auditedListCharsMax = 4_096;
-/** Records in each of the audit log's rings: about 3 MB, or weeks of manual administration. */
+/** UTF-8 bytes of the permissions that an audit record lists as added, and again as removed. */
+export const auditedListBytesMax = 1_024;
+/**
+ * Records in each of the audit log's rings: weeks of manual administration. That is about 3 MB, or
+ * 41 MB if each lists so large a change of a role that it takes a page.
+ */
 export const auditRecordsMax = 10_000;
 /** UTF-8 bytes of the address from which a command was sent. */
 export const addressBytesMax = 256;

@@ -174,12 +174,34 @@ async function putRole(
   const given = body.expect?.grants;
   const expected = given ? parseItems(given, "expect/grants", grantOf) : ok(given);
   if (!expected.ok) return expected;
-  const misspelled = misspelledGrant(grants.value, expected.value ?? []);
+  const isInDoubt = expected.value === undefined && misspelledGrant(grants.value, []) !== undefined;
+  const stored = isInDoubt ? await storedGrants(exchange, context) : (expected.value ?? []);
+  const misspelled = misspelledGrant(grants.value, stored);
   if (misspelled !== undefined) return err(misspelled);
   const condition = conditionOf(expected.value, context);
   if (!condition.ok) return condition;
   const command = { name: path.role, grants: grants.value, ...condition.value };
   return change({ kind: "rolePut", ...command }, exchange, context);
+}
+
+/** The role's grants, or none if the caller cannot read them. */
+async function storedGrants(
+  exchange: Exchange<"putRole">,
+  { service }: Context,
+): Promise<readonly Grant[]> {
+  for (let after: string | null = null; ; ) {
+    const query: Extract<Query, { readonly kind: ListKind }> = {
+      kind: "roleList",
+      after,
+      limit: 1_000,
+    };
+    const page = await service.read<ListKind>(query, readsOf(exchange));
+    const roles = page.ok ? page.value.items.filter((item) => "grants" in item) : [];
+    const found = roles.find(({ name }) => name === exchange.path.role);
+    const last = roles.at(-1);
+    if (found !== undefined || last === undefined) return found?.grants ?? [];
+    after = last.name;
+  }
 }
 
 function grantOf(grant: Schemas["Grant"]): Result<Grant, Problem> {

@@ -169,11 +169,21 @@ const rowSizers: RowSizers = {
     textBytes(name) +
     roles.reduce((bytes, role) => bytes + textBytes(role) + 1, 0),
   tokens: (id, token) => share.token + textBytes(id) + tokenTexts(token),
-  audit: (_, { target, about, added = [], removed = [], principal, tokenId, address, requestId }) =>
-    [target, ...about, ...added, ...removed, principal, tokenId, address, requestId].reduce<number>(
-      (bytes, text) => bytes + textBytes(text),
-      share.audit,
-    ),
+  audit: (_, { target, about, added, removed = [], principal, tokenId, address, requestId }) => {
+    const texts = [
+      target,
+      ...about,
+      ...(added ?? []),
+      ...removed,
+      principal,
+      tokenId,
+      address,
+      requestId,
+    ];
+    const bytes = share.audit + sum(texts.map(textBytes));
+    // Records without the lists are counted as before `identityComparisonSinceVersion`.
+    return added === undefined ? bytes : inPages(bytes);
+  },
 };
 
 /** A packed change or version starts with a revision and its size. */

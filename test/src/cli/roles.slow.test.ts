@@ -4,8 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
+import { policySetLine } from "../../../src/cli/commands/policy.ts";
 import { parseGrant } from "../../../src/isomorphic/access/permission-syntax.ts";
-import { roleFindings } from "../../../src/isomorphic/doctor/roles.ts";
+import { leasedPolicyFindings, roleFindings } from "../../../src/isomorphic/doctor/roles.ts";
 import { thisNode } from "../../../src/machine/caller.ts";
 import { grantText } from "../../../src/machine/grants.ts";
 import { clusterVersionSupported } from "../../../src/machine/versions.ts";
@@ -82,7 +83,7 @@ test("each change of a role or a principal is shown by its command and by the au
       stderr: "",
     });
   const { stdout } = await keyhold("audit");
-  expect(stdout).toContain("added read:lock; removed delete:config:shop/* read:audit");
+  expect(stdout).toContain("added read:lock; removed read:audit delete:config:shop/*");
   expect(stdout).toContain("added shop; removed admin");
 });
 
@@ -201,6 +202,12 @@ test("a stored misspelled grant does not block other changes, and doctor names i
   const options = { caller: thisNode, requestId: null, timeoutMs: 5_000 };
   await guarded.on.service.execute({ kind: "rolePut", name: "old", grants: stored }, options);
   expect((await keyhold("role", "grant", "old", "read:audit")).status).toBe(0);
+  const { service } = guarded.on;
+  const status = service.status.bind(service);
+  vi.spyOn(service, "status").mockImplementation(() => ({ ...status(), clusterVersion: 14 }));
+  for (const verb of ["grant", "revoke"])
+    expect((await keyhold("role", verb, "old", "read:lock")).status).toBe(0);
+  expect((await keyhold("role", "grant", "old", "read:config:new/")).status).toBe(2);
   expect(await roleFindings(client)).toContainEqual(
     expect.objectContaining({ isNote: true, help: expect.stringContaining('"read:config:old/*"') }),
   );
@@ -266,8 +273,8 @@ test("an editor cannot lift a protection by a patch, a rollback or a file, but c
     `patch ${key} {"sensitive":null}`,
     `history ${key} --restore ${modRevision}`,
     `rollback ${key} --to ${modRevision} --yes`,
-    `apply ${file} --dry-run`,
-    `apply ${file}`,
+    `apply ${file} --force --dry-run`,
+    `apply ${file} --force`,
   ]) {
     const { status, stderr } = await runAs(token, ...line.split(" "));
     expect([line, status, stderr]).toEqual([
@@ -296,4 +303,60 @@ test("the release of a lock from before authentication says that its TTL will fr
     detail: expect.stringContaining("free after its TTL"),
   });
   expect((await client.locks.acquire("early", { ttlMs, waitMs: 4 * ttlMs })).ok).toBe(true);
+});
+
+test("an administrator's apply or cp removes no protection by accident, and a rollback still can", async () => {
+  const { policies } = client.config;
+  const key = "_policies/safe/";
+  const { modRevision } = unwrap(await policies.set("safe/", { keysMax: 1 }));
+  unwrap(await policies.set("template/", { keysMax: 1 }));
+  const file = join(directory, "plain.json");
+  const rules = { keysMax: 2, approvalRequired: true, sensitive: true };
+  writeFileSync(file, JSON.stringify({ [key]: rules }));
+  expect((await keyhold("apply", file)).status).toBe(0);
+  writeFileSync(file, JSON.stringify({ [key]: { keysMax: 1 } }));
+  for (const line of [
+    `apply ${file}`,
+    `apply ${file} --dry-run`,
+    `cp _policies/template/ ${key} --force`,
+  ]) {
+    const { status, stderr } = await keyhold(...line.split(" "));
+    expect([line, status, stderr]).toEqual([
+      line,
+      2,
+      expect.stringMatching(/remove approval and masking from _policies.safe.*policy update/),
+    ]);
+  }
+  expect((await keyhold("import", file)).stderr).toContain("skipped keys");
+  expect(unwrap(await policies.get("safe/")).value).toEqual(rules);
+
+  expect((await keyhold("apply", file, "--force")).stderr).toContain(
+    "removes approval and masking",
+  );
+  for (const line of [
+    "policy update safe/ --keys 1 --remove sensitive --remove needs-approval",
+    `history ${key} --restore ${modRevision}`,
+    `rollback ${key} --to ${modRevision} --yes`,
+  ]) {
+    expect(unwrap(await policies.get("safe/")).value).toEqual({ keysMax: 1 });
+    unwrap(await policies.set("safe/", rules));
+    expect([line, (await keyhold(...line.split(" "))).status]).toEqual([line, 0]);
+  }
+  expect(unwrap(await policies.get("safe/")).value).toEqual({ keysMax: 1 });
+});
+
+test("doctor names a protection on a lease, with the command that keeps its rules", async () => {
+  const value = { approvalRequired: true, sensitive: false, keysMax: 0, keptMsMax: 86_400_000 };
+  const items = [
+    { key: "_policies/leased/", value, leaseId: "7" },
+    { key: "_policies/lasting/", value, leaseId: null },
+    { key: "_policies/quota/", value: { keysMax: 1 }, leaseId: "7" },
+  ];
+  const config = { list: async () => ({ ok: true, value: { items, cursor: null } }) };
+  const found = await leasedPolicyFindings({ config }, policySetLine);
+  expect(found).toMatchObject([{ level: "warning", what: expect.stringContaining('"leased/"') }]);
+  const [, line] = /`keyhold (.*)`/.exec(found[0].help);
+  expect((await keyhold(...line.split(" "))).status).toBe(0);
+  const { sensitive: _, ...rules } = value;
+  expect(unwrap(await client.config.policies.get("leased/")).value).toEqual(rules);
 });

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Grant } from "../../../src/machine/caller.ts";
+import { readMeta } from "../../../src/machine/state/meta.ts";
 import { MachineFixture } from "./machine-fixture.ts";
 
 const grant = (prefix: string, ...verbs: Grant["verbs"]): Grant => ({
@@ -56,11 +57,11 @@ test("from version 15, the audit log lists what a role or a principal has gained
   }
   expect(differences(machine)).toEqual([
     ["rolePut", ["read,write:config:a/*"], []],
-    ["rolePut", ["delete:config:a/*", "read:config"], ["write:config:a/*"]],
+    ["rolePut", ["read:config", "delete:config:a/*"], ["write:config:a/*"]],
     ["principalPut", ["admin"], []],
     ["principalPut", ["r"], ["admin"]],
     ["principalDeleted", [], ["r"]],
-    ["roleDeleted", [], ["read,delete:config:a/*", "read:config"]],
+    ["roleDeleted", [], ["read:config", "read,delete:config:a/*"]],
   ]);
   expect(differences(older)).toEqual(
     differences(machine).map(([action]) => [action, undefined, undefined]),
@@ -71,5 +72,19 @@ test("the audit record of a large role counts the permissions that it does not l
   const machine = new MachineFixture();
   machine.do(role(Array.from({ length: 64 }, (_, i) => grant(`${i}`.padEnd(480, "x"), "read"))));
   const [[, added]] = differences(machine);
-  expect([added.length, added.at(-1)]).toEqual([9, "and 56 more"]);
+  expect([added.length, added.at(-1)]).toEqual([3, "and 62 more"]);
+});
+
+test("the audit record of a large change lists the widest permissions, and counts as a page", () => {
+  const machine = new MachineFixture();
+  const narrow = (start: string) =>
+    Array.from({ length: 60 }, (_, i) => grant(`${start}${i}`.padEnd(60, "x"), "read"));
+  const change = (start: string, ...more) => machine.do(role([...narrow(start), ...more]));
+  change("a");
+  const before = readMeta(machine.tables).usedBytes;
+  change("b");
+  expect(readMeta(machine.tables).usedBytes - before).toBe(4_096);
+  change("c", grant("p/", "write"), { kind: "identity", verbs: ["manage"], prefix: "" });
+  const [, added] = differences(machine).at(-1);
+  expect(added.slice(0, 2)).toEqual(["manage:identity", "write:config:p/*"]);
 });
