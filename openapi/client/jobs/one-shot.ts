@@ -125,8 +125,9 @@ async function settleTick<Value>(
         continue;
       }
       tried.add(other.tick);
-      if (outcome.kind === "ran") beganMs = clock.monotonicMs();
-      if (outcome.kind === "ran" && !outcome.result.ok) warn?.(logTextOf(outcome.result.error));
+      if (outcome.kind !== "ran") continue;
+      [beganMs, offSchedule] = [clock.monotonicMs(), undefined];
+      if (!outcome.result.ok) warn?.(logTextOf(outcome.result.error));
       continue;
     }
     // A CronJob may not start its next call while this one lasts.

@@ -70,8 +70,8 @@ export function withoutRequests(before: Job, isMeant: (request: RunRequest) => b
  */
 function settled(job: Job, run: RunRecord): Job {
   const { failure, highest } = job;
-  const isNewest =
-    (run.triggered || run.tick === highest?.tick) && run.startedAtMs >= (failure?.startedAtMs ?? 0);
+  const isLater = run === job.runs[0] || run.startedAtMs >= (failure?.startedAtMs ?? 0);
+  const isNewest = isLater && (run.triggered || run.tick === highest?.tick);
   if (run.end?.cancelled || !(isNewest || run.tick === failure?.tick)) return job;
   const isDone = hasSucceeded(deciderOf(job, run.tick));
   if (isDone && !hasSucceeded(run)) return job;

@@ -86,6 +86,8 @@ test("a call far from any tick makes up that tick, and fails if it is done", asy
     status: 11,
     stderr: expect.stringContaining(`"${cron}" in UTC is not due`),
   });
+  await unwrap(client.jobs.trigger("elsewhere"));
+  expect(await call()).toEqual(silent);
 });
 
 test.each([

@@ -194,3 +194,12 @@ test("a removal names the requests that it drops", () => {
   jobs.complete(1, "failed", retry);
   expect(jobs.remove().value.withdrawn).toEqual([1]);
 });
+
+test("a success ends a failure that a leader with a fast clock has recorded", () => {
+  const jobs = new Jobs();
+  jobs.complete(1, "failed");
+  const job = jobs.tables.get("jobs", "j");
+  jobs.tables.put("jobs", "j", { ...job, failure: { ...job.failure, startedAtMs: t0 + hour } });
+  jobs.complete(2);
+  expect(jobs.health()).toBe("ok");
+});
