@@ -108,9 +108,7 @@ class Waiter {
       if (!result.ok) {
         const { error } = result;
         if (ticket === undefined || finalErrors.has(error.kind)) return fail(error, this.#context);
-        return error.kind === "unauthenticated" || error.kind === "permissionDenied"
-          ? this.#leave(ticket, serviceProblem(error))
-          : this.#abandon(ticket);
+        return isDenial(error) ? this.#leave(ticket, serviceProblem(error)) : this.#abandon(ticket);
       }
       if (result.value.kind === "granted") return this.#deliver(result.value);
 
@@ -150,9 +148,10 @@ class Waiter {
 
     const ended = await this.#acquire(0);
     if (ended.ok && ended.value.kind === "granted") return this.#deliver(ended.value);
-    return !ended.ok && finalErrors.has(ended.error.kind)
-      ? fail(ended.error, this.#context)
-      : this.#abandon(ticket);
+    if (!ended.ok && finalErrors.has(ended.error.kind)) return fail(ended.error, this.#context);
+    // The cluster cancels the wait of a caller that has lost its access, who cannot recall that.
+    const isDenied = !ended.ok && isDenial(ended.error);
+    return isDenied && (await this.#readHold()) === null ? err(cause) : this.#abandon(ticket);
   }
 
   /** Ends a request whose waiter may still be granted the lock. */
@@ -186,14 +185,21 @@ class Waiter {
     const cancelled = await this.#cancel(ticket);
     if (cancelled.ok || cancelled.error.kind !== "ticketNotFound") return cancelled.ok;
 
-    // This node has applied the cancellation, so it has applied any grant too.
+    const hold = await this.#readHold();
+    return hold === null || (hold !== undefined && this.#release(hold));
+  }
+
+  /**
+   * The waiter's hold, null if it has none, or undefined if that is unknown. Call it after a
+   * cancellation: this node has applied that, so it has applied any grant too.
+   */
+  async #readHold(): Promise<Pick<Granted, "fence" | "leaseId"> | null | undefined> {
     const lock = await this.#context.service.read(
       { kind: "lock", name: this.#wait.command.name, queueLimit: 0 },
       { ...this.#asNode(), consistency: "stale", minRevision: null },
     );
-    if (!lock.ok) return false;
-    const hold = lock.value.holders.find((holder) => holder.leaseId === this.#leaseId);
-    return hold === undefined || this.#release(hold);
+    if (!lock.ok) return undefined;
+    return lock.value.holders.find((holder) => holder.leaseId === this.#leaseId) ?? null;
   }
 
   /**
@@ -220,6 +226,10 @@ class Waiter {
   #asNode(): WriteOptions {
     return { caller: thisNode, requestId: null, timeoutMs: this.#context.limits.requestTimeoutMs };
   }
+}
+
+function isDenial({ kind }: ServiceError): boolean {
+  return kind === "unauthenticated" || kind === "permissionDenied";
 }
 
 /** Status 503 invites a retry, which with the same request ID would recall the cancellation. */
