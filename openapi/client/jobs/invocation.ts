@@ -50,7 +50,9 @@ export async function invoke<Value>(
   const lost = hold.signal;
   const cleanUps = [
     leaving.unlink,
-    onAbort(leaving.controller.signal, () => stopRun("interrupted", handedOver)),
+    onAbort(leaving.controller.signal, () =>
+      stopRun("interrupted", options.rerun === false ? "its process was stopping" : handedOver),
+    ),
     onAbort(lost, () => stopRun("interrupted", lost.reason.message, lost.reason)),
   ];
   if (timeLimitMs !== undefined) {

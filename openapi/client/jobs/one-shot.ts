@@ -43,7 +43,7 @@ export async function runOnce<Value>(
   const lateMs = timetable === undefined ? 0 : nowMs - tick;
   const offSchedule =
     timetable !== undefined && !timetable.isPeriodic && lateMs > slowStartMs
-      ? runner.error("tick_taken", tick, offScheduleText(timetable, nowMs))
+      ? offScheduleText(timetable, nowMs)
       : undefined;
 
   const stopping = (options as { readonly [supervised]?: AbortSignal })[supervised];
@@ -70,8 +70,8 @@ type OneShot<Value> = {
   readonly tick: number;
   readonly nextTick: number;
   readonly lateMs: number;
-  /** The error if the call is so late that its tick should not be done yet. */
-  readonly offSchedule: JobError | undefined;
+  /** Present if the call is so late that its caller probably has another schedule. */
+  readonly offSchedule: string | undefined;
 };
 
 /** Runs the tick, or finds out how another host's run of it goes. */
@@ -102,7 +102,7 @@ async function settleTick<Value>(
   for (;;) {
     const unrecorded = await runner.flush({ signal: halt });
     const found = unrecorded ? err(unrecorded) : await runner.read(halt, follower.beforeRead());
-    if (halt.aborted && lastFailure !== undefined) return err(lastFailure);
+    if (halt.aborted && lastFailure !== undefined) return err(givenUp(lastFailure, true));
     if (halt.aborted) {
       const { detail } = aborted(undefined, found.ok ? undefined : lastErrorIn(found.error));
       return err(runner.error("aborted", tick, `was not started: ${detail}`));
@@ -150,6 +150,7 @@ async function settleTick<Value>(
         : await runner.take(tick, record);
     awaited = running && { fence: running.fence, outcome };
     if (outcome.kind === "ran") {
+      if (offSchedule) warn?.(`${runner.subjectOf(tick)} ran late. ${offSchedule}`);
       for (const { detail } of outcome.missed) warn?.(detail);
       const previous = record?.runs.find((run) => run.tick === record.tick && run.tick < tick);
       const passedOver = previous?.outcome === "interrupted" && runner.failureOf(previous);
@@ -160,7 +161,7 @@ async function settleTick<Value>(
       lastFailure = result.error;
       ownFence = outcome.fence;
       offSchedule = undefined;
-      warn?.(logTextOf(lastFailure));
+      warn?.(logTextOf(result.error));
       continue;
     }
 
@@ -172,7 +173,9 @@ async function settleTick<Value>(
       // A scheduler's calls go on during a pause. A caller that names a tick expects that one to run.
       if (options.tick !== undefined || own !== undefined)
         return err(
-          lastFailure ?? runner.error("job_blocked", tick, `cannot start, because the job ${why}`),
+          lastFailure
+            ? givenUp(lastFailure, true)
+            : runner.error("job_blocked", tick, `cannot start, because the job ${why}`),
         );
       warn?.(`${runner.subjectOf(tick)} is skipped, because the job ${why}`);
       return ok({ ran: false, tick, run: null, paused: true });
@@ -189,12 +192,19 @@ async function settleTick<Value>(
         const isNews = record && own?.outcome !== run?.outcome && run?.fence !== endedFence;
         endedFence = run?.fence;
         if (options.rerun === false || !(isNews || request?.waitMs === 0))
-          return err(run?.fence === ownFence ? (lastFailure ?? failure) : failure);
+          return err(
+            lastFailure && run?.fence === ownFence
+              ? givenUp(lastFailure, request !== undefined)
+              : failure,
+          );
         if (!isNews) await pause(clock, skewPauseMs, halt);
         continue;
       }
-      if (run?.outcome !== "running")
-        return offSchedule ? err(offSchedule) : ok({ ran: false, tick, run });
+      if (run?.outcome !== "running" && offSchedule)
+        return err(
+          runner.error("tick_taken", tick, `is already done, so nothing ran. ${offSchedule}`),
+        );
+      if (run?.outcome !== "running") return ok({ ran: false, tick, run });
       offSchedule = undefined;
       const recheckMs = await checkRenewal?.(run);
       if (recheckMs !== undefined) untilMs = Math.max(waitMs, waitedMs() + recheckMs);
@@ -209,12 +219,18 @@ async function settleTick<Value>(
   }
 }
 
-/** Continues a sentence whose subject is the tick. */
+/** The error of an attempt, once this call no longer waits for the next one. */
+function givenUp({ retryInMs: _, ...error }: JobError, isPending: boolean): JobError {
+  const next = isPending ? "is left to a later call" : "was cancelled";
+  const detail = error.detail.replace(/ \(attempt \d+ is due in [\d.]+ s\)/, "");
+  return { ...error, detail: `${detail}; the next attempt ${next}` };
+}
+
 function offScheduleText({ cron, timeZone, after }: Timetable, nowMs: number): string {
   const [now, next] = [nowMs, after(nowMs)].map((timeMs) =>
     new Date(timeMs).toISOString().replace(/\.\d+/, ""),
   );
-  return `is already done, so nothing ran. At ${now}, ${JSON.stringify(cron)} in ${timeZone} is not due; the next tick is ${next}. Check that the job has the expression and the time zone of its crontab or CronJob, or trigger an extra run.`;
+  return `At ${now}, ${JSON.stringify(cron)} in ${timeZone} is not due; the next tick is ${next}. Check that the job has the expression and the time zone of its crontab or CronJob, or trigger an extra run.`;
 }
 
 function tickOf(

@@ -340,9 +340,13 @@ class Scheduler<Value> {
   /** Starts the first request that is due. Returns undefined if a tick may start instead. */
   async #takeRequest(record: wire.Job): Promise<"progressed" | WaitState | undefined> {
     const { runner, halt } = this.#given;
-    // Its own runner may have died, and cannot report it.
+    // A runner that has died cannot report that its tick is given up.
     const [last] = record.runs;
-    if (last?.outcome === "interrupted" && !record.requests.some(({ tick }) => tick === last.tick))
+    if (
+      last?.outcome === "interrupted" &&
+      last.endedAt === null &&
+      !record.requests.some(({ tick }) => tick === last.tick)
+    )
       this.#reportOnce("interrupted", runner.failureOf(last), String(last.fence));
 
     const requests = runner.requestsIn(record);

@@ -51,10 +51,11 @@ or cancelled, and 11 if it did not run. That includes a call more than five minu
 const requestNotes = `
 The cluster runs no program itself. A running \`keyhold job run\` or \`jobs.schedule\` starts the run within ten seconds. If
 none does within --wait, this command exits with 11, and the request waits for a scheduler or the next \`keyhold job once\`.
-Exit code 0 means that the run has started. With --until-done, it means that the tick has succeeded, and 1 that it has not.`;
+Exit code 0 means that the run has started. With --until-done, it means that the tick has succeeded. It then exits with 1
+if the tick has not, and with 6 if its runner lost the lock without reporting an outcome.`;
 
 const triggerNotes = `
-Runs never overlap, so ticks wait for a triggered run. A \`keyhold job once\` whose --wait ends first misses its tick.`;
+Only one run has the lock, so ticks wait for a triggered run. A \`keyhold job once\` whose --wait ends first misses its tick.`;
 
 const pauseNotes = `
 A run in progress continues; \`keyhold job cancel\` ends it. The ticks of a pause never run, do not count as missed, and

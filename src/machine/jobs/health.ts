@@ -83,9 +83,13 @@ function healthOf(facts: Facts, nowMs: number): JobHealth {
   const { failure } = facts;
   if (failure === null) return { health: "ok", healthDetail: null };
   const remedy = paused ? "trigger a run or resume the job" : "retry it or wait for the next tick";
+  const step =
+    failure.outcome === "interrupted"
+      ? "It may still be running, or may have done its work. Check that on its host"
+      : "Fix the cause";
   const advice =
     running === undefined
-      ? `Fix the cause, then ${remedy}.`
+      ? `${step}, then ${remedy}.`
       : `Attempt ${running.attempt} of tick ${tickText(running.tick)} is running now.`;
   return {
     health: "failing",

@@ -5,9 +5,9 @@ import { withTestCluster } from "./test-cluster-clients.ts";
 const connect = withTestCluster();
 let count = 0;
 
-function run(job, options = {}) {
+function run(job, options = {}, warn = (_) => {}) {
   const clock = new ManualClock();
-  const client = connect({ environment: { clock } });
+  const client = connect({ environment: { clock, warn } });
   const name = `blocking${++count}`;
   const events = {
     /** Time passes, and no timer fires. */
@@ -38,6 +38,21 @@ test.each([
     code: "job_interrupted",
     detail: expect.stringMatching(/event loop.*worker thread.*ttlMs/),
   });
+});
+
+test("a job that has succeeded after its lock expired is warned of an overlap", async () => {
+  const warnings = [];
+  await run(
+    () => {},
+    {},
+    (text) => warnings.push(text),
+  );
+  await run(
+    (events) => events.block(),
+    {},
+    (text) => warnings.push(text),
+  );
+  expect(warnings).toEqual([expect.stringMatching(/may have overlapped.*event loop/)]);
 });
 
 test("the error of a job whose lock was broken has no advice on the event loop", async () => {

@@ -248,6 +248,10 @@ describe("a single call", { timeout: 60_000 }, () => {
 describe("a job with retries", { timeout: 60_000 }, () => {
   const retry = { attempts: 3, delayMs: 60_000 };
   const fail = () => Promise.reject(new Error("no database"));
+  const failedAnd = (next) => {
+    const detail = expect.stringContaining(`failed: no database; the next attempt ${next}`);
+    return { error: { code: "job_failed", detail } };
+  };
 
   test("is tried again by the replica that a deploy has started meanwhile", async () => {
     const { replicas, starts, goTo, job } = setUp("11:59", { retry });
@@ -290,10 +294,10 @@ describe("a job with retries", { timeout: 60_000 }, () => {
 
   test.each([
     ["nothing", { value: { ran: true, attempt: 2 } }],
-    ["pause", { error: { code: "job_failed" } }],
-    ["cancel", { error: { code: "job_failed" } }],
-    ["abort", { error: { code: "job_failed" } }],
-  ])("keeps a single call waiting, which %s interrupts: %j", async (event, expected) => {
+    ["pause", failedAnd("is left to a later call")],
+    ["cancel", failedAnd("was cancelled")],
+    ["abort", failedAnd("is left to a later call")],
+  ])("keeps a single call waiting, which %s interrupts", async (event, expected) => {
     const { replicas, name, control } = setUp("12:00");
     const stop = new AbortController();
     const options = { tick: 1, retry, signal: stop.signal };

@@ -815,7 +815,8 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
     const { replicas, name } = setUp(time);
     const call = () => replicas.connect().client.jobs.run(name, { rerun: true, cron }, () => {});
     expect(await must(call())).toMatchObject({ ran: true });
-    expect([(await call()).error?.code ?? "ok", replicas.warnings]).toEqual([end, []]);
+    expect((await call()).error?.code ?? "ok").toBe(end);
+    expect(replicas.warnings).toEqual(end === "ok" ? [] : [expect.stringContaining("ran late")]);
   });
 
   test("leaves no error span if it is the job's first, or finds its tick taken", async () => {

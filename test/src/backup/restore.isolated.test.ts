@@ -70,8 +70,8 @@ test("a job's pause and trigger are in its snapshot", async () => {
   const { jobs } = await restoredTables(await checked(Buffer.from(snapshotOf(machine).join(""))));
   expect(jobs.report).toMatchObject({
     paused: { by: "ann", reason: "é" },
-    trigger: { tick },
-    runs: [{ end: { cancelled: true } }],
+    requests: [{ kind: "trigger", tick }],
+    highest: { end: { cancelled: true } },
   });
 });
 

@@ -120,6 +120,16 @@ test.each([
   },
 );
 
+test("retry --until-done calls the outcome unknown if the runner only lost its lock", async () => {
+  await complete("vanished", "failed");
+  const waiting = keyhold("job retry vanished --wait 1m --until-done");
+  await requested("vanished");
+  await begin("vanished");
+  await unwrap(client.locks.break("vanished"));
+  expect(await waiting).toMatchObject({ status: 6, stderr: containing("may still be running") });
+  expect((await jobOf("vanished")).healthDetail).toContain("may have done its work");
+});
+
 test("retry --until-done ends when a pause holds the next attempt", async () => {
   await complete("stalled", "failed");
   const waiting = keyhold("job retry stalled --wait 1m --until-done");

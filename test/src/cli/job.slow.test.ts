@@ -81,7 +81,7 @@ test("rm names the tick of the run that prevents it as a date", async () => {
 test("a call far from any tick makes up that tick, and fails if it is done", async () => {
   const cron = `0 ${(new Date().getUTCHours() + 12) % 24} * * *`;
   const call = () => keyhold("job once elsewhere --rerun --cron", cron, "--", "true");
-  expect(await call()).toEqual(silent);
+  expect(await call()).toMatchObject({ status: 0, stderr: expect.stringContaining("ran late") });
   expect(await call()).toMatchObject({
     status: 11,
     stderr: expect.stringContaining(`"${cron}" in UTC is not due`),

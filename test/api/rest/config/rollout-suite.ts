@@ -57,7 +57,7 @@ export function describeRollouts(api: () => TestApi): void {
     expect(await outcomeOf(start("rolled/b", { value: 501 }))).toBe("schema_violation");
     await put("_policies/rolled/b", { bytesMax: 3 });
     expect(await outcomeOf(start("rolled/b", { value: 500 }))).toBe("prefix_full");
-    await put("_policies/rolled/b", { preconditionRequired: true });
+    await put("_policies/rolled/b", { bytesMax: 1_000, preconditionRequired: true });
     expect(await outcomeOf(start("rolled/b"))).toBe("precondition_required");
     expect(await outcomeOf(post("rollouts/rolled/b/promote"))).toBe("precondition_required");
   });

@@ -51,6 +51,27 @@ export function describeJobs(api: () => TestApi): void {
       expect(await outcomeOf(call)).toBe("job_not_found");
   });
 
+  test("a start's terms make the job request attempts, and ten requests fill its queue", async () => {
+    const act = (action: string, body: object) => post(`jobs/queue/a/${action}`, body);
+    const fail = async (tick: number, terms = {}) => {
+      const { fence } = (await act("start", { tick, ttlMs: 60_000, ...terms })).body;
+      return (await act("finish", { fence, outcome: "failed" })).body;
+    };
+    for (let tick = 1; tick <= 10; tick++) {
+      await fail(tick);
+      await act("retry", { tick });
+    }
+    const retry = { attempts: 2, delayMs: 60_000 };
+    expect(await fail(11, { retry })).toMatchObject({ retryInMs: 60_000 });
+    const { requests } = (await get("jobs/queue/a")).body;
+    expect(requests.map(({ kind }) => kind)).toEqual([...Array(10).fill("retry"), "automatic"]);
+    expect(await outcomeOf(act("trigger", {}))).toBe("limit_reached");
+    expect((await fail(12)).retryInMs).toBeUndefined();
+    expect(await outcomeOf(act("retry", {}))).toBe("limit_reached");
+    const both = { tick: 13, ttlMs: 60_000, retry, rerun: true };
+    expect(await outcomeOf(act("start", both))).toBe("invalid_request");
+  });
+
   test("a job is paused, triggered, cancelled and resumed", async () => {
     const control = (action: string, body = {}) => post(`jobs/stop/a/${action}`, body);
     for (const action of ["pause", "resume", "trigger", "cancel"]) {
@@ -88,6 +109,11 @@ export function describeJobs(api: () => TestApi): void {
       triggered: true,
     });
     expect(await outcomeOf(control("cancel", { tick: 5 }))).toBe("run_not_found");
+    expect((await start("stop/a", tick)).body).toMatchObject({
+      code: "job_blocked",
+      detail: expect.stringContaining("has not stopped yet"),
+    });
+    await control("finish", { fence, outcome: "interrupted" });
     expect((await start("stop/a", tick)).body).toMatchObject({ tick, triggered: true });
     expect((await control("resume")).body).toEqual({ name: "stop/a", changed: true });
     const { body } = await get("jobs/stop/a");
