@@ -5,14 +5,40 @@
 
 import type { Fence, LeaseId } from "./types.ts";
 
-export type AuditAction =
-  | ("rolePut" | "roleDeleted" | "principalPut" | "principalLimited" | "principalDeleted")
-  | ("tokenCreated" | "tokenRevoked" | "adminCreated" | "identityRecovered")
-  | ("memberAdded" | "memberUpdated" | "memberPromoted" | "memberRemoved")
-  | ("lockBroken" | "holdReleased" | "waitCancelled" | "leaseRevoked")
-  | ("jobRetried" | "jobDeleted" | "jobPaused" | "jobResumed" | "jobTriggered" | "jobCancelled")
-  | ("policyPut" | "policyDeleted" | "schemaPut" | "schemaDeleted" | "approvalOverridden")
-  | ("storeRestored" | "configPurged" | "historyCompacted");
+export const auditActions = [
+  "rolePut",
+  "roleDeleted",
+  "principalPut",
+  "principalLimited",
+  "principalDeleted",
+  "tokenCreated",
+  "tokenRevoked",
+  "adminCreated",
+  "identityRecovered",
+  "memberAdded",
+  "memberUpdated",
+  "memberPromoted",
+  "memberRemoved",
+  "lockBroken",
+  "holdReleased",
+  "waitCancelled",
+  "leaseRevoked",
+  "jobRetried",
+  "jobDeleted",
+  "jobPaused",
+  "jobResumed",
+  "jobTriggered",
+  "jobCancelled",
+  "policyPut",
+  "policyDeleted",
+  "schemaPut",
+  "schemaDeleted",
+  "approvalOverridden",
+  "storeRestored",
+  "configPurged",
+  "historyCompacted",
+] as const;
+export type AuditAction = (typeof auditActions)[number];
 
 /**
  * The log consists of ring buffers. A caller that may break one lock, purge one key or set one

@@ -14,6 +14,8 @@ export type Cleanup = {
   readonly attempt: (leftMs: () => number) => Promise<Failure | undefined>;
   /** Whether its request may never have been executed, so that there may be nothing to clean up. */
   readonly isSpeculative?: boolean;
+  /** An error that its caller has already received. If it fails with that too, it gives no warning. */
+  readonly knownCode?: string;
   /** Called when it has to wait, because an attempt has failed. */
   readonly onDelayed?: () => void;
 };
@@ -145,9 +147,11 @@ export class Cleanups {
   #judge(cleanup: Cleanup, failure: Failure): "done" | "retry" | "givenUp" {
     const { code, detail } = failure;
     if (settledCodes.has(code)) return "done";
+    const isLast = this.#parts.stopped.aborted || !this.#isTransient(failure);
+    if (isLast && code === cleanup.knownCode) return "givenUp";
     if (this.#parts.stopped.aborted)
       return this.#giveUp(cleanup, "closed", `it was closed (${lastErrorIn(failure) ?? detail})`);
-    if (!this.#isTransient(failure)) return this.#giveUp(cleanup, code, detail);
+    if (isLast) return this.#giveUp(cleanup, code, detail);
     // Its caller has only stopped waiting.
     if (code !== "aborted")
       this.#warn("late", `could not ${cleanup.what} yet, and keeps trying: ${detail}`);

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { ClientTls } from "../../../openapi/client/connection/host-fetch.ts";
 import { isReadableOnce } from "../../../openapi/client/environment.ts";
@@ -66,6 +66,8 @@ export function resolveConnection(
         : kept !== undefined
           ? `the token of context ${connection.context}`
           : "KEYHOLD_TOKEN";
+    if (given.trim() !== "" && existsSync(given))
+      return err(`${source} is the name of a file. To read the token from it, write @${given}`);
     return checkedToken({ ...connection, token: given }, source);
   }
   const tokenFile = given.slice(1);

@@ -44,11 +44,13 @@ export async function sayRulesLeftBehind(
 export async function rejectLostProtection(
   client: KeyholdClient,
   copies: readonly CopiedKey[],
-  options: { readonly moves: boolean },
+  options: { readonly moves: boolean; readonly canExclude?: true },
 ): Promise<Exit | undefined> {
   const lost = await lostProtection(client, copies, options);
   if (!lost.ok) return failWith("reading the policies", lost.error);
-  return lost.value === undefined ? undefined : fail("usage", `nothing was written. ${lost.value}`);
+  if (lost.value === undefined) return undefined;
+  const how = options.canExclude ? " with --exclude" : "";
+  return fail("usage", `nothing was written. ${lost.value}${how}`);
 }
 
 type Overwrite = {

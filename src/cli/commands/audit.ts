@@ -1,8 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import type { AuditOptions, AuditRecord } from "../../../openapi/client/index.ts";
 import { err } from "../../base/result.ts";
 import { withTickAsDate } from "../../base/tick-text.ts";
+import { auditActions } from "../../machine/audit.ts";
 import { differencePhrases } from "../../machine/grants.ts";
 import {
   allItems,
@@ -36,7 +37,11 @@ export function defineAudit(command: Command): void {
       "--principal <name>",
       "show only this person's actions, by principal, display name or subject",
     )
-    .option("--action <action>", "show only this action, such as tokenCreated or lockBroken")
+    .option(
+      "--action <action>",
+      "show only this action, such as tokenCreated or lockBroken",
+      actionNamed,
+    )
     .option(
       "--after <number>",
       "show only records after this record number",
@@ -55,6 +60,12 @@ export function defineAudit(command: Command): void {
         session.flags.follow === true ? follow(session) : list(session),
       ),
     );
+}
+
+function actionNamed(text: string): string {
+  // An empty value, as from an unset variable, filters nothing.
+  if (text === "" || auditActions.some((action) => action === text)) return text;
+  throw new InvalidArgumentError(`Expected one of ${auditActions.join(", ")}.`);
 }
 
 async function list(session: Session<Flags>): Promise<Exit> {

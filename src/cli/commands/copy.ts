@@ -142,7 +142,7 @@ async function copy(
   const copies = all.filter((one) => !exclude.some((exclusion) => isExcluded(one, exclusion)));
   const leftOut = exclude.map((key) => ({ key, reason: "excluded" }) as const);
   const items = copies.map((one) => ({ from: one.entry.key, to: one.to }));
-  const rejected = await rejectLostProtection(client, items, { moves });
+  const rejected = await rejectLostProtection(client, items, { moves, canExclude: true });
   if (rejected !== undefined) return rejected;
   const weakened = weakenedPolicies(
     copies.map(({ entry, to, replaces }) => ({ key: to, before: replaces, after: entry })),

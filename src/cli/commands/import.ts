@@ -94,7 +94,11 @@ async function create(
   copiesTo?: string,
 ): Promise<Exit | number> {
   const { client, flags } = session;
-  const planned = await planFor(client, flags.prefix, { entries, isSameValue: isSameAsInFile });
+  const planned = await planFor(client, flags.prefix, {
+    entries,
+    isExport: copiesTo !== undefined,
+    isSameValue: isSameAsInFile,
+  });
   if ("exit" in planned) return planned.exit;
   const plan = {
     ...planned.plan,

@@ -1,12 +1,13 @@
 import { type Command, InvalidArgumentError } from "commander";
 import type { KeyholdClient, Policy } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { lookup, namesText } from "../../isomorphic/notices/common.ts";
 import { differenceText, policyDifferences } from "../../machine/activity.ts";
 import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime } from "../terminal/flag-values.ts";
-import { examples, fail, failWith } from "../terminal/messages.ts";
+import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { formatValue } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { commandLine } from "../terminal/text.ts";
@@ -141,9 +142,8 @@ async function update(
     return fail("usage", "name at least one rule to set or to --remove (see --help)");
   const both = remove.find((rule) => rule in rules);
   if (both !== undefined) return fail("usage", `cannot both set and remove ${flagNames[both]}`);
-  // With a mistyped prefix, a removal would create an empty policy and seem to have worked.
-  const current = remove.length === 0 ? undefined : await client.config.policies.get(prefix);
-  if (current?.ok === false) return failWith(`the policy for ${prefix}`, current.error);
+  const rejected = remove.length === 0 ? undefined : await rejectAbsentRule(client, prefix, remove);
+  if (rejected !== undefined) return rejected;
 
   const changes = { ...rules, ...Object.fromEntries(remove.map((rule) => [rule, null])) };
   const written = await client.config.policies.update(prefix, changes, defined({ comment }));
@@ -155,6 +155,7 @@ async function update(
   const human = `${created ? "created" : "updated"} the policy for ${prefix}${what}`;
   await print({ data: written.value, raw: String(modRevision), human });
   await sayIfOnLease(client, written.value.key);
+  await sayIfUnused(client, prefix, rules);
   return "ok";
 }
 
@@ -174,7 +175,47 @@ async function set({ client, flags, print }: Session<PolicyFlags>, prefix: strin
   const { created, modRevision } = written.value;
   const human = `${created ? "created" : "updated"} the policy for ${prefix}`;
   await print({ data: written.value, raw: String(modRevision), human });
+  await sayIfUnused(client, prefix, policy);
   return "ok";
+}
+
+/** With a mistyped prefix, a removal would change nothing and seem to have worked. */
+async function rejectAbsentRule(
+  client: KeyholdClient,
+  prefix: string,
+  remove: readonly (keyof Policy)[],
+): Promise<Exit | undefined> {
+  const current = await client.config.policies.get(prefix);
+  const subject = `the policy for ${prefix}`;
+  const absent = remove.find((rule) => !current.ok || !(rule in Object(current.value.value)));
+  if (absent === undefined) return undefined;
+  if (!current.ok && current.error.code !== "key_not_found")
+    return failWith(subject, current.error);
+  const all = await client.config.policies.usage(lookup);
+  const others = (all.ok ? all.value.items : [])
+    .filter(({ policy }) => absent in policy)
+    .map((other) => other.prefix)
+    .filter((other) => other.startsWith(prefix) || prefix.startsWith(other));
+  const hint =
+    others.length === 0
+      ? "see `keyhold policy ls`"
+      : `that rule is set for ${namesText(others.map((other) => other || "all keys"))}`;
+  return current.ok
+    ? fail("conflict", `nothing was changed: ${subject} has no rule ${flagNames[absent]}; ${hint}`)
+    : failWith(subject, current.error, hint);
+}
+
+/** A policy often precedes its keys, but one with a mistyped prefix protects nothing. */
+async function sayIfUnused(client: KeyholdClient, prefix: string, rules: Policy): Promise<void> {
+  if (!rules.sensitive && !rules.approvalRequired) return;
+  const page = await client.config.list({
+    prefix,
+    keysOnly: true,
+    limit: 1,
+    whole: true,
+    ...lookup,
+  });
+  if (page.ok && page.value.items.length === 0) say(`The policy for ${prefix} covers no key yet.`);
 }
 
 /** Undefined if the caller cannot read it. */

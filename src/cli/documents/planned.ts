@@ -63,6 +63,7 @@ import { conflictTable } from "./conflicts.ts";
 import { type Permits, predict } from "./predict.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
+import { secretMistake } from "./secret-mistakes.ts";
 import { isSameAsInFile } from "./values.ts";
 import { transactionsOf, writeSteps } from "./write-steps.ts";
 
@@ -206,6 +207,7 @@ export async function planFile(
   const baseRevisionOf = flags.force === undefined ? applied?.baseRevisionOf : undefined;
   const planned = await planFor(client, flags.prefix, {
     entries,
+    isExport: exportedFrom !== undefined,
     prunePrefix,
     baseRevisionOf,
     writesOrder: flags.force === true,
@@ -228,7 +230,7 @@ export async function planFile(
 export async function planFor(
   client: KeyholdClient,
   namedPrefix: string,
-  given: Desired,
+  given: Desired & { readonly isExport: boolean },
 ): Promise<Planned | Ended> {
   const isIncluded = (key: string) => !isSkippedAsStaged(key, namedPrefix);
   const entries = new Map([...given.entries].filter(([key]) => isIncluded(key)));
@@ -290,6 +292,8 @@ export async function planFor(
   }
   const sensitive = withOwnPolicies(await readSensitive(client), entries);
   const plan = planOf(desired, current, bases);
+  const mistake = secretMistake(plan.steps, sensitive, given);
+  if (mistake !== undefined) return { exit: fail("usage", mistake) };
   if (plan.steps.every(({ after }) => after !== undefined)) return { plan, permits, sensitive };
   if (!sensitive.ok) return { exit: failWith("reading the policies", sensitive.error) };
   return { plan: sparingProtected(plan, sensitive.value), permits, sensitive };

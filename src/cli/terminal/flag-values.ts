@@ -9,19 +9,22 @@ const dayMs = 86_400_000;
  * would be ambiguous.
  */
 export function duration(text: string): number {
+  return msWithinDay(text, "such as 500ms, 15s or 2m, of at most 24h");
+}
+
+function msWithinDay(text: string, forms: string): number {
   const [, amount = "", unit = ""] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
   const ms = Math.round(Number(amount) * (msOfUnit[unit] ?? Number.NaN));
   if (amount === "" || !(ms <= dayMs))
-    throw new InvalidArgumentError(
-      "Expected a duration with a unit, such as 500ms, 15s or 2m, of at most 24h.",
-    );
+    throw new InvalidArgumentError(`Expected a duration with a unit, ${forms}.`);
   return ms;
 }
 
 /** Like `duration`, but also accepts days, such as `365d`. */
 export function lifetime(text: string): number {
   const [, days] = /^(\d{1,4})d$/.exec(text) ?? [];
-  if (days === undefined || Number(days) === 0) return duration(text);
+  if (days === undefined || Number(days) === 0)
+    return msWithinDay(text, "such as 15m, 12h or 90d. Write more than one day in whole days");
   if (Number(days) > 3650) throw new InvalidArgumentError("The maximum is 3650d.");
   return Number(days) * dayMs;
 }

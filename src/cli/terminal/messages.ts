@@ -76,7 +76,7 @@ const hints: Readonly<Record<string, string>> = {
   not_caught_up: "retry when the node has caught up; `keyhold status` shows its lag",
   instance_unknown: "start the node and retry; `keyhold status` shows whether it is reachable",
   unauthenticated:
-    "pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`, or run `keyhold login`; for a context's token, unset KEYHOLD_ENDPOINTS or set KEYHOLD_CONTEXT=NAME; the initial token is in the file admin-token in one node's data directory",
+    "pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`, or run `keyhold login`; for a context's token, unset KEYHOLD_ENDPOINTS or set KEYHOLD_CONTEXT=NAME; an administrator can create a token with `keyhold token create`; the initial token is in the file admin-token in one node's data directory",
   permission_denied: "`keyhold whoami` lists your permissions",
   compacted: "`keyhold status -o json` shows the oldest available revision as compactRevision",
   not_found:
@@ -118,6 +118,8 @@ function certificateHint({ subcode, detail = "" }: Failure): string | undefined 
 function hintFor(error: Failure): string | undefined {
   // The token is valid, so another one is not the answer. The detail says what to do.
   if (error.code === "unauthenticated" && "principal" in error) return undefined;
+  if (error.code === "unauthenticated" && /token (has )?expired/.test(error.detail ?? ""))
+    return "an administrator can create a token with `keyhold token create`; after single sign-on, run `keyhold login`";
   if ("pending" in error) return "`keyhold request ls` lists the requests that wait";
   const { code, subcode = "" } = error;
   // The subcode of `unreachable` may be the code with which another node has responded.
@@ -130,11 +132,18 @@ function isFromPeerPort(error: Failure): boolean {
   return "protocolVersion" in error || ["certificate_refused", "tls_required"].includes(error.code);
 }
 
+/** The node's advice about a token is for a caller that writes its own HTTP requests. */
+function detailOf({ code, detail, title }: Failure): string {
+  if (code === "unauthenticated" && detail?.includes("Authorization: Bearer"))
+    return "The token is missing, malformed or revoked. If a JWT was rejected, the node's log has the reason.";
+  return detail ?? title ?? "failed";
+}
+
 /** Prints an SDK error about `subject`, with a hint, and returns the matching exit code. */
 export function failWith(subject: string, error: Failure, hint?: string): Exit {
   const what = isFromPeerPort(error)
     ? "the endpoint is a node's peer port; use its API port, which is 7001 by default"
-    : (error.detail ?? error.title ?? "failed");
+    : detailOf(error);
   const help = hint ?? error.hint ?? hintFor(error);
   return fail(exitOf(error.code), `${subject}: ${what} (${error.code})${help ? `; ${help}` : ""}`);
 }

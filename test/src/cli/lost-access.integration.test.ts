@@ -70,3 +70,49 @@ test.each(["permission", "token"])(
     }
   },
 );
+
+test("each error names its remedy", { timeout: 120_000 }, async () => {
+  const file = join(temporaryDirectory(), "bob.token");
+  writeFileSync(file, api.admin);
+  const errorOf = async (line: string, token = api.admin) =>
+    (await start(token, ...line.split(" ")).ended()).stderr;
+  unwrap(await client.config.put("vault/a", 1));
+  unwrap(await client.config.policies.set("vault/", { sensitive: true, approvalRequired: true }));
+  const { id } = unwrap(await client.config.requests.propose([{ key: "vault/a", value: 2 }]));
+  for (const [line, remedy] of [
+    ["policy update a/ --keep-for 30", "90d"],
+    ["cp vault/ open/", "leave these keys out with --exclude"],
+    [`whoami --token ${file}`, `write @${file}`],
+    ["audit --action tokenrevoked", "tokenRevoked"],
+    [`request approve ${id} ${id}`, `${id}: A principal other than its proposer`],
+  ] as const)
+    expect.soft(await errorOf(line)).toContain(remedy);
+
+  const malformed = await errorOf("whoami", "khk_wrong");
+  expect(malformed).toContain("keyhold token create");
+  expect(malformed).not.toContain("Authorization");
+  const { token } = unwrap(
+    await client.identity.createToken({ principal: "admin", expiresInMs: 1_000 }),
+  );
+  const expired = await until(async () => (await errorOf("whoami", token)) || undefined);
+  expect(expired).toMatch(/expired.*keyhold token create/);
+  expect(expired).not.toContain("admin-token");
+});
+
+test.each(["deleted", "demoted"])(
+  "the wait of a %s principal ends with one error",
+  async (name) => {
+    const hold = unwrap(await client.locks.acquire(name));
+    const token = await api.principal([{ kind: "lock", verbs: ["acquire"], prefix: "" }], name);
+    const waiting = start(token, "lock", "run", name, "--wait", "1m", "--", "true");
+    await until(async () => unwrap(await client.locks.inspect(name)).queueLength === 1);
+    if (name === "deleted") unwrap(await client.identity.deletePrincipal(name));
+    else
+      unwrap(await client.identity.putRole(name, [{ kind: "lock", verbs: ["read"], prefix: "" }]));
+    const { status, stderr } = await waiting.ended();
+    expect(stderr).not.toContain("could not withdraw");
+    expect(status, stderr).toBe(8);
+    await until(async () => unwrap(await client.locks.inspect(name)).queueLength === 0);
+    await hold.release();
+  },
+);

@@ -360,3 +360,15 @@ test("doctor names a protection on a lease, with the command that keeps its rule
   const { sensitive: _, ...rules } = value;
   expect(unwrap(await client.config.policies.get("leased/")).value).toEqual(rules);
 });
+
+test("policy update removes only a rule that exists, and says if a protection covers no key", async () => {
+  const update = (...args: string[]) => keyhold("policy", "update", ...args);
+  expect((await update("site/keys/", "--sensitive")).stderr).toContain("covers no key yet");
+  unwrap(await client.config.put("site/keys/db", 1));
+  expect(await update("site/keys/", "--sensitive")).toMatchObject({ status: 0, stderr: "" });
+  const stderr = expect.stringContaining("that rule is set for site/keys/");
+  expect(await update("site/", "--remove", "sensitive")).toMatchObject({ status: 3, stderr });
+  expect(await update("site/", "--keys", "9")).toMatchObject({ status: 0, stderr: "" });
+  expect(await update("site/", "--remove", "sensitive")).toMatchObject({ status: 4, stderr });
+  expect((await update("site/keys/", "--remove", "sensitive")).status).toBe(0);
+});

@@ -484,6 +484,45 @@ describe("apply --prune", () => {
   });
 });
 
+test.each(["apply", "import", "diff"])(
+  "%s rejects an object with secrets, and the mask",
+  async (name) => {
+    const { run, file } = await seeded();
+    const nested = file("nested.json", { secret: { db: secret } });
+    const deep = file("deep.json", { secret: { db: { password: secret } } });
+    for (const [args, message] of [
+      [nested, "--flatten"],
+      [`${deep} --reveal`, "--flatten"],
+      [file("masked.json", { "secret/password": "********" }), "the mask"],
+    ]) {
+      const ended = await run(`${name} ${args} --prefix P/`);
+      expect(ended).toMatchObject({
+        status: 2,
+        stdout: "",
+        stderr: expect.stringContaining(message),
+      });
+      expect(ended.stderr).not.toContain(mark);
+    }
+    expect((await run("get P/secret")).status).toBe(3);
+    expect((await run("get P/secret/password")).stdout).toBe(`${secret}\n`);
+    const ordinary = file("ordinary.json", {
+      stars: "********",
+      map: { a: 1 },
+      "secret/new": { a: 1 },
+    });
+    for (const args of [`${nested} --flatten`, ordinary])
+      expect((await run(`${name} ${args} --prefix P/`)).status).toBe(name === "diff" ? 10 : 0);
+  },
+);
+
+test("an export with an object beside a sensitive prefix can be applied", async () => {
+  const { p, run, file } = await seeded();
+  await put(`${p}secret`, { owner: "ann" });
+  const exported = JSON.parse((await run("export P/ --format json --omit-sensitive")).stdout);
+  exported.config[`${p}secret`] = { owner: "bob" };
+  expect((await run(`apply ${file("all.json", exported)}`)).status).toBe(0);
+});
+
 test("a key leaves approval by a copy, but not by a move", async () => {
   const { run } = await seeded();
   await run("policy update P/base/ --needs-approval");
