@@ -37,6 +37,12 @@ export type ListedConnection = {
   readonly departure?: { readonly atMs: number; readonly closed: boolean };
 };
 
+type Listing = {
+  readonly unlist: (ending?: Ending) => void;
+  /** Lists the client as vanished from these targets, although its connection is open. */
+  readonly noteLost: (targets: readonly WatchTarget[]) => void;
+};
+
 export type ClientListing = { readonly connected: ConnectedClients };
 
 export const anonymous: Introduction = { id: null, name: null, release: null };
@@ -93,13 +99,21 @@ export class ConnectedClients {
     return count;
   }
 
-  /** Lists a connection until the returned function is called, and then as departed if it reported. */
-  add(connection: Connection): (ending?: Ending) => void {
+  /** Lists a connection until `unlist` is called, and then as departed if it reported. */
+  add(connection: Connection): Listing {
     const connectedAtMs = Math.floor(this.#clock.wallTimeMs());
     const listed = { connection, number: ++this.#lastNumber, connectedAtMs };
     this.#open.add(listed);
-    return (ending) => {
-      if (this.#open.delete(listed) && ending !== undefined) this.#depart(listed, ending);
+    return {
+      unlist: (ending) => {
+        if (this.#open.delete(listed) && ending !== undefined) this.#depart(listed, ending);
+      },
+      // As an earlier connection, it gives way to every later row of its client.
+      noteLost: (targets) =>
+        this.#depart(
+          { connection, number: ++this.#lastNumber, connectedAtMs: connectedAtMs - 1 },
+          { targets, closed: false },
+        ),
     };
   }
 
@@ -113,7 +127,7 @@ export class ConnectedClients {
 
   /** As `add`, for a response that streams one watch and cannot report. */
   addStream(request: IncomingMessage, caller: Caller, targets: readonly WatchTarget[]): () => void {
-    const unlist = this.add({
+    const { unlist } = this.add({
       caller,
       address: request.socket.remoteAddress ?? "unknown",
       transport: "stream",

@@ -36,6 +36,13 @@ export class ReportedTargets {
     this.#open = watches;
   }
 
+  /** These targets have a departure of their own, which the end of the connection must not replace. */
+  forget(targets: readonly WatchTarget[]): void {
+    for (const target of targets)
+      if (target.kind === "config" && this.#byName.delete(nameOf(target)))
+        this.#characters -= costOf(nameOf(target));
+  }
+
   /**
    * A client has closed if it said so, or had closed all its reporting watches. A watch that the node
    * ended, such as that of a slow consumer, was not closed.
@@ -52,7 +59,7 @@ export class ReportedTargets {
     // The first targets of a watch are its own, and references follow. So the first are kept longest.
     for (const target of watches.flatMap(({ targets }) => targets).reverse()) {
       if (target.kind !== "config") continue;
-      const name = "key" in target ? `=${target.key}` : `*${target.prefix}`;
+      const name = nameOf(target);
       if (!this.#byName.delete(name)) this.#characters += costOf(name);
       this.#byName.set(name, { target, isClosed });
     }
@@ -62,6 +69,10 @@ export class ReportedTargets {
       this.#characters -= costOf(name);
     }
   }
+}
+
+function nameOf(target: WatchTarget): string {
+  return "key" in target ? `=${target.key}` : `*${"prefix" in target ? target.prefix : ""}`;
 }
 
 /** Even a short name occupies an entry. */

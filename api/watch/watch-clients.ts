@@ -10,7 +10,7 @@ import { LockMessages } from "./lock-messages.ts";
 import { createLockNotices } from "./lock-notices.ts";
 import { type Channel, SocketWriter } from "./socket-writer.ts";
 import { createWatchEncoder } from "./watch-encoder.ts";
-import { type SessionHost, WatchSession } from "./watch-session.ts";
+import { type SessionHost, type SessionSocket, WatchSession } from "./watch-session.ts";
 
 /** The cache of encoded batches and pages that sockets with equal targets share. */
 const sharedBytesMax = 16 * 1024 * 1024;
@@ -82,10 +82,13 @@ function createWatchClients(context: WatchContext): WatchClients {
   );
   return {
     connect(connection, handshake) {
-      const client = createClient(connection, host, handshake);
+      const client = createClient(connection, host, handshake, (targets) => {
+        client.reported.forget(targets);
+        noteLost(targets);
+      });
       const { session, writer, calls } = client;
       clients.add(client);
-      const unlist = context.connected.add({
+      const { unlist, noteLost } = context.connected.add({
         // Calls carry a token that has rotated since the handshake.
         get caller() {
           return calls?.caller ?? connection.caller;
@@ -183,6 +186,7 @@ function createClient(
   connection: ClientConnection,
   host: SessionHost,
   handshake: CallSocket["handshake"] | undefined,
+  watchDenied: SessionSocket["watchDenied"],
 ): Connected {
   const { context } = host;
   const writer = new SocketWriter({
@@ -210,6 +214,7 @@ function createClient(
     writer,
     failed,
     watchFailed: (error) => report(error, "watch"),
+    watchDenied,
     backlog: connection.backlog,
     setReading: (reading) => connection.setReading(reading),
   });

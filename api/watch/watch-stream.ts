@@ -39,7 +39,7 @@ export type WatchStreamOptions = {
   readonly reports: WatchReports | null;
   readonly errorOf: (error: WatchReadError) => WatchEnd;
   /** Called once if the watch fails, after the error was sent. */
-  readonly onEnd: () => void;
+  readonly onEnd: (end: WatchEnd) => void;
 };
 
 /** A client that has everything up to `revision` is current until `untilMs`. */
@@ -202,7 +202,7 @@ export class WatchStream {
       "watch:error",
       JSON.stringify({ watchId: this.#options.watchId, ...end }),
     );
-    this.#options.onEnd();
+    this.#options.onEnd(end);
   }
 
   close(): void {

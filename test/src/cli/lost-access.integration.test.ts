@@ -59,6 +59,7 @@ test.each(["permission", "token"])(
     await until(() => [env, render].every(({ stderr }) => stderr.includes("The watch failed")));
     unwrap(await client.config.put(`${prefix}port`, 2));
     await until(() => healthy.stdout.endsWith("2\n"));
+    expect((await wait("3s")).status).toBe(124);
 
     if (name === "token") writeFileSync(tokenFile, await api.principal(grants));
     else unwrap(await client.identity.putRole(name, grants));
