@@ -118,7 +118,7 @@ test("a file that its own rules would stop is rejected before any write", async 
   expect((await write("import", all, "--override", "restore", "-m", "restore")).status).toBe(0);
   // The stored policy still governs the transaction that relaxes it.
   const changed = Object.fromEntries(Object.keys(many).map((key) => [key, "new"]));
-  expect((await write("apply", { ...masked({}), ...changed })).status).toBe(8);
+  expect((await write("apply", { ...masked({}), ...changed }, "--force")).status).toBe(8);
 });
 
 const asText = Object.fromEntries(Object.keys(many).map((key) => [key, "text"]));
