@@ -51,6 +51,7 @@ const samples = [
     "bytes",
   ],
   ...["http://a", "http://b", "redis://a", "redis://b", "restart", "none"],
+  ...["4", "600", "640", "jobPaused", "jobResumed"],
 ];
 
 function validValues({ argChoices, parseArg }): string[] {

@@ -79,6 +79,19 @@ export function describeIdentity(unguarded: () => TestApi): void {
     expect((await admin("DELETE", "/v1/identity/roles/billing")).body).toEqual({ deleted: true });
   });
 
+  test("a role, a principal and a token are not written if the stored one is not as expected", async () => {
+    const grants = [{ kind: "config", verbs: ["read"], prefix: "compared/" }];
+    await admin("PUT", "/v1/identity/roles/compared", { grants });
+    await admin("PUT", "/v1/identity/principals/compared", { roles: ["compared"] });
+    const [none, roles] = [{ grants: [] }, { roles: [] }];
+    const responses = [
+      await admin("PUT", "/v1/identity/roles/compared", { ...none, expect: none }),
+      await admin("PUT", "/v1/identity/principals/compared", { ...roles, expect: roles }),
+      await admin("POST", "/v1/identity/tokens", { principal: "compared", expect: roles }),
+    ];
+    expect(responses.map(outcome)).toEqual(Array(3).fill([412, "revision_mismatch"]));
+  });
+
   test("a principal cannot exceed its lease limit, and the list reports its lease count", async () => {
     const token = await api().principal(
       [{ kind: "lease", verbs: ["write"], prefix: "" }],
