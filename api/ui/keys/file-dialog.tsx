@@ -20,6 +20,7 @@ import { importWarnings, revisionedExport } from "../../../src/isomorphic/format
 import { fileBytesMax, type Typed } from "../../../src/isomorphic/formats/reading.ts";
 import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { namesText } from "../../../src/isomorphic/notices/common.ts";
+import { secretMistake, sensitiveIn } from "../../../src/isomorphic/notices/secret-mistakes.ts";
 import { policyScope } from "../../../src/machine/rule-keys.ts";
 import {
   type Change,
@@ -224,7 +225,19 @@ export async function planImport(
   if (desired.size < rows.length) warnings.push(stagedWarning(rows.length - desired.size));
 
   const changes = planOf({ entries: desired, isSameValue: isSameAsShown }, stored).steps;
-  const invalid = await policyError(changes.filter(({ key }) => policyScope(key) !== undefined));
+  const policies = await client.config.policies.usage();
+  if (!policies.ok) return err(`Cannot read the policies: ${policies.error.detail}`);
+  const mistake = secretMistake(
+    changes,
+    [...policies.value.sensitivePrefixes, ...sensitiveIn(desired)],
+    {
+      isExport: exportedFrom !== undefined,
+      flatten: 'choose "Make a key of each nested value", and keep no map whole',
+    },
+  );
+  if (mistake !== undefined) return err(`Cannot import ${name}: ${mistake}.`);
+  const rules = changes.filter(({ key }) => policyScope(key) !== undefined);
+  const invalid = (await policyError(rules)) ?? policyCountError(policies.value.items, [rules]);
   if (invalid !== undefined) return err(invalid);
   for (const { key, before } of changes)
     if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)
@@ -234,7 +247,6 @@ export async function planImport(
 
 /** A policy may be written after its keys, so a rejected one would leave them unprotected. */
 async function policyError(policies: readonly Change[]): Promise<string | undefined> {
-  if (policies.length === 0) return undefined;
   for (const { key, after } of policies) {
     if (after?.value === undefined) continue;
     const checked = await client.config.check(key, after.value, { contentType: after.contentType });
@@ -242,10 +254,7 @@ async function policyError(policies: readonly Change[]): Promise<string | undefi
     const { code, detail } = checked.error;
     return code === "schema_violation" ? detail : `Cannot check ${key}: ${detail}`;
   }
-  const stored = await client.config.policies.usage();
-  return stored.ok
-    ? policyCountError(stored.value.items, [policies])
-    : `Cannot count the policies: ${stored.error.detail}`;
+  return undefined;
 }
 
 /** A file without content types keeps the type of a key that holds text. */

@@ -32,6 +32,7 @@ import {
 } from "../../isomorphic/formats/document.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
 import { namesText } from "../../isomorphic/notices/common.ts";
+import { secretMistake, sensitiveIn } from "../../isomorphic/notices/secret-mistakes.ts";
 import { removesProtection } from "../../machine/policies.ts";
 import { policyScope, stagedRoot } from "../../machine/rule-keys.ts";
 import {
@@ -63,7 +64,6 @@ import { conflictTable } from "./conflicts.ts";
 import { type Permits, predict } from "./predict.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
-import { secretMistake } from "./secret-mistakes.ts";
 import { isSameAsInFile } from "./values.ts";
 import { transactionsOf, writeSteps } from "./write-steps.ts";
 
@@ -290,21 +290,17 @@ export async function planFor(
       else return { exit: failWith(key, base.error) };
     }
   }
-  const sensitive = withOwnPolicies(await readSensitive(client), entries);
+  const stored = await readSensitive(client);
+  const sensitive = stored.ok ? ok([...stored.value, ...sensitiveIn(entries)]) : stored;
   const plan = planOf(desired, current, bases);
-  const mistake = secretMistake(plan.steps, sensitive, given);
+  const mistake = secretMistake(plan.steps, sensitive.ok ? sensitive.value : undefined, {
+    isExport: given.isExport,
+    flatten: "pass --flatten, without --keep-names",
+  });
   if (mistake !== undefined) return { exit: fail("usage", mistake) };
   if (plan.steps.every(({ after }) => after !== undefined)) return { plan, permits, sensitive };
   if (!sensitive.ok) return { exit: failWith("reading the policies", sensitive.error) };
   return { plan: sparingProtected(plan, sensitive.value), permits, sensitive };
-}
-
-function withOwnPolicies(stored: Sensitive, entries: Desired["entries"]): Sensitive {
-  const own = [...entries].flatMap(([key, content]) => {
-    const prefix = policyScope(key);
-    return prefix !== undefined && policyIn(content).sensitive ? [prefix] : [];
-  });
-  return stored.ok ? ok([...stored.value, ...own]) : stored;
 }
 
 /**

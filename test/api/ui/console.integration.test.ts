@@ -295,6 +295,20 @@ describe.skipIf(!hasBrowser)("the console", () => {
     expect(await button(page, "Save").count()).toBe(0);
   });
 
+  test("rejects a file that would expose a secret, or replace one with its mask", async () => {
+    await site.put("_policies/vault/db/", '{"sensitive":true}');
+    await site.put("vault/db/password", '"hunter2"');
+    for (const [file, message] of [
+      [{ vault: { db: { password: "hunter3" } } }, "vault would not be masked"],
+      [{ "vault/db/password": "********" }, "the file has the mask"],
+      [{ "_policies/own/db/": { sensitive: true }, own: { db: { a: 1 } } }, "own would not be"],
+    ]) {
+      const page = await previewImport(file);
+      await page.getByText(message).waitFor();
+      expect(await button(page, "Save").count()).toBe(0);
+    }
+  });
+
   test("does not import a file whose policy it cannot check", async () => {
     const file = { "_policies/unchecked/": { keysMax: 500 }, ...numbered("unchecked/", 70) };
     const json = { status: 500, code: "internal", title: "Internal error", detail: "It broke." };
