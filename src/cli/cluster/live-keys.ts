@@ -57,8 +57,14 @@ export async function* liveKeys(
   };
   const get = (key: string) => client.config.get(key, { signal });
   async function* reopened() {
-    while (!signal.aborted) {
-      yield* watchResolved({ targets, resolve, open, get });
+    for (;;) {
+      let hasFailed = false;
+      for await (const item of watchResolved({ targets, resolve, open, get })) {
+        hasFailed = item.kind === "failed";
+        yield item;
+      }
+      // A watch ends without a failure when `signal` aborts or the client is closed.
+      if (!hasFailed) return;
       await delay(reopenMs, undefined, { signal }).catch(() => undefined);
     }
   }
