@@ -112,9 +112,15 @@ test("authentication is turned on, and no write, hold, queue position or live co
   const endpoints = cluster.urls;
   const grants = ["read,write:config:billing/*", "read,acquire:lock:billing/*"];
   await run(endpoints, "token", "create", "me", "--role", "admin");
-  await run(endpoints, "role", "set", "billing", ...grants);
-  const token = await run(endpoints, "token", "create", "invoices", "--role", "billing");
+  const tokenWith = async (name: string, ...given: string[]) => {
+    await run(endpoints, "role", "set", name, ...given);
+    return run(endpoints, "token", "create", name, "--role", name);
+  };
+  const token = await tokenWith("invoices", ...grants, "manage:lease");
   const applications = await startApplications(endpoints, { endpoints, token });
+  const narrow = createClient({ endpoints, token: await tokenWith("reports", ...grants) });
+  onTestFinished(() => narrow.close());
+  const hold = await unwrap(narrow.locks.acquire("billing/report", { ttlMs: 30_000 }));
 
   for (const node of cluster.nodes) {
     await node.stop();
@@ -124,4 +130,9 @@ test("authentication is turned on, and no write, hold, queue position or live co
     await applications.expectProgress();
   }
   await applications.expectNothingLost();
+
+  // Without manage:lease, a holder keeps its lock too, but cannot release it early.
+  await unwrap(narrow.leases.keepAlive(hold.leaseId));
+  expect(hold.signal.aborted).toBe(false);
+  expect((await hold.release()).error?.code).toBe("not_holder");
 }, 180_000);
