@@ -136,11 +136,14 @@ describe.skipIf(!hasPython)("the Python worker", () => {
   });
 });
 
-const hasSocketIo =
+const hasWebSocket =
   process.env["CI"] === "true" ||
-  spawnSync("/usr/bin/python3", ["-c", "import requests, socketio, websocket"]).status === 0;
+  spawnSync("/usr/bin/python3", ["-c", "import websocket"]).status === 0;
 
-test.skipIf(!hasSocketIo)("Debian's python3-socketio opens a watch over TLS", async () => {
+// python3-socketio connects through this library, which sends an http:// origin even over TLS. Its own
+// client cannot be tested here: it reads and writes one TLS socket from two threads, and so drops some
+// connections to any server.
+test.skipIf(!hasWebSocket)("Debian's python3-websocket opens a watch over TLS", async () => {
   const credentials = replaceable(await certificateOf("n1"));
   const api = await startApi({ tls: { credentials, certificates: "unasked" } });
   onTestFinished(() => api.stop());
@@ -148,12 +151,16 @@ test.skipIf(!hasSocketIo)("Debian's python3-socketio opens a watch over TLS", as
   const ca = join(shell.directory, "ca.crt");
   writeFileSync(ca, lab.cert);
   const program = `
-import os, socketio, sys
-client = socketio.Client()
-client.connect(sys.argv[1], namespaces=["/watch"], socketio_path="/v1/socket.io", transports=["websocket"])
+import json, sys, websocket
+socket = websocket.create_connection(sys.argv[1].replace("https", "wss") + "/v1/socket.io/?transport=websocket&EIO=4")
+def receive(start):
+    return next(text[len(start):] for text in iter(socket.recv, "") if text.startswith(start))
+receive("0")
+socket.send("40/watch,")
+receive("40/watch,")
 watch = {"watchId": "w", "targets": [{"kind": "config", "prefix": "jobs/"}], "from": "now"}
-print("opened", client.call("watch:open", watch, namespace="/watch")["ok"], flush=True)
-os._exit(0)
+socket.send("42/watch,1" + json.dumps(["watch:open", watch]))
+print("opened", json.loads(receive("43/watch,1"))[0]["ok"])
 `;
   const python = shell.start("/usr/bin/python3", ["-c", program, api.url], {
     WEBSOCKET_CLIENT_CA_BUNDLE: ca,
