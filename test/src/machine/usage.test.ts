@@ -15,6 +15,7 @@ import {
   recordGrowth,
   rowBytes,
   runGrowthMax,
+  runGrowthMax14,
   textBytes,
   versionBytes,
 } from "../../../src/machine/state/usage.ts";
@@ -144,7 +145,8 @@ test.each([
   ],
   ["a hold", 2_040, () => holdGrowth({ name: key, owner: text(5), principal: text(10) })],
   ["a release request to three holders", 5_114, () => askGrowth(3, asked)],
-  ["a run", 5_168, () => runGrowthMax],
+  ["a run in cluster version 14", 5_168, () => runGrowthMax14],
+  ["a run", 6_624, () => runGrowthMax],
 ])("%s needs %i bytes of the quota", (_, bytes, needed) => {
   expect(needed()).toBe(bytes);
 });

@@ -46,7 +46,7 @@ function waitForLock(ttlMs: number) {
   return cluster.member(2).node.acquire(acquire, options);
 }
 
-test("a waiter that lost its permission learns of its grant only by retrying with the permission", async () => {
+test("a waiter that lost its permission is not granted the lock, even after the permission is back", async () => {
   await run(make.acquire("l", { ttlMs: 60_000 }));
   const waiting = waitForLock(60_000);
   await cluster.tick(10);
@@ -54,7 +54,8 @@ test("a waiter that lost its permission learns of its grant only by retrying wit
   await run({ kind: "lockBreak", name: "l" });
   expect(await waiting).toMatchObject({ value: { kind: "queued" } });
   await run(giveBack);
-  expect(await settled(waitForLock(60_000))).toMatchObject({ value: { kind: "granted" } });
+  expect(await settled(waitForLock(60_000))).toMatchObject({ error: { kind: "waitCancelled" } });
+  expect(cluster.member(0).node.inside.tables.get("locks", "l")?.holders ?? []).toEqual([]);
 });
 
 test("the node stops renewing the lease of a waiter that lost its permission", async () => {
