@@ -12,25 +12,18 @@ import {
   sourcesBehind,
   watchesAway,
 } from "./cluster.ts";
+import { callerChanges } from "./design/caller.ts";
 import { Loading } from "./design/labels.tsx";
 import { lazy } from "./design/lazy.tsx";
-import { mayRead, refreshSelf, viewDenial } from "./design/permitted.tsx";
+import { isIdentified, mayRead, refreshSelf, viewDenial } from "./design/permitted.tsx";
 import { refreshSensitive } from "./design/sensitive.tsx";
 import { isUnreachable, leaderOf } from "./health.ts";
 import { Navigation, refreshWaiting, shortcuts, titleOf } from "./navigation.tsx";
 import { Confirm, Empty } from "./parts.tsx";
-import {
-  currentUrl,
-  goTo,
-  isLeaving,
-  leave,
-  redirect,
-  stay,
-  type ViewName,
-  views,
-} from "./routing.ts";
+import { currentUrl, goTo, redirect, type ViewName, views } from "./routing.ts";
 import { needsSignIn } from "./session.ts";
 import { resumeSignOn, SignIn, SignInAgain } from "./sign-in.tsx";
+import { isViewInUse, question } from "./unsaved.ts";
 
 const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
   home: lazy(async () => (await import("./home/home-view.tsx")).HomeView),
@@ -72,18 +65,22 @@ function Page() {
         {isStarted.value && <SignInAgain />}
         <Content />
       </main>
-      {isLeaving.value && (
-        <Confirm
-          title="Discard your edits?"
-          action="Discard"
-          dismissal="Keep editing"
-          onConfirm={leave}
-          onCancel={stay}
-        >
-          <p>This view has edits that you have not saved.</p>
-        </Confirm>
-      )}
+      <LossQuestion />
     </>
+  );
+}
+
+function LossQuestion() {
+  if (question.value === undefined) return null;
+  const { text, onYes, onNo, ...labels } = question.value;
+  const answer = (then: () => void) => () => {
+    question.value = undefined;
+    then();
+  };
+  return (
+    <Confirm {...labels} onConfirm={answer(onYes)} onCancel={answer(onNo)}>
+      <p>{text}</p>
+    </Confirm>
   );
 }
 
@@ -92,15 +89,15 @@ function Content() {
   const { view } = currentUrl.value;
   const View = parts[view];
   if (!isStarted.value) return needsSignIn.value ? <SignIn /> : <Loading />;
-  const denial = viewDenial(view);
-  if (denial !== undefined)
+  const denial = isIdentified.value ? viewDenial(view) : "Sign in to see this view.";
+  if (denial !== undefined && !isViewInUse.value)
     return (
       <>
         <h1>{titleOf(view)}</h1>
         <Empty>{denial}</Empty>
       </>
     );
-  return <View key={view} />;
+  return <View key={`${view} ${callerChanges.value}`} />;
 }
 
 /** Floats over the view, so that nothing moves under the pointer when it disappears. */
@@ -137,7 +134,7 @@ function followSession(): void {
   repeat(periodMs, async () => {
     await refreshSelf();
     if (needsSignIn.value) return;
-    if (mayRead("config")) await refreshSensitive();
+    await refreshSensitive();
     if (isStarted.value || needsSignIn.value) return;
     if (location.hash === "") openFirstView();
     isStarted.value = true;
@@ -175,6 +172,22 @@ function handleShortcut(event: KeyboardEvent): void {
   search.focus();
 }
 
+/**
+ * The first click of a double click can put another button under the pointer, such as a dialog's
+ * confirmation. The second click is not meant for that one.
+ */
+function ignoreStrayClicks(): void {
+  let first: Element | null = null;
+  const onClick = (event: MouseEvent) => {
+    const button = (event.target as Element).closest("button");
+    if (event.detail <= 1) first = button;
+    if (button === null || button === first) return;
+    event.preventDefault();
+    event.stopPropagation();
+  };
+  addEventListener("click", onClick, { capture: true });
+}
+
 /** Announces changes of leader and of unreachable nodes. */
 function announceChanges(): void {
   let before: string | undefined;
@@ -201,6 +214,10 @@ effect(() => {
   const { view, what } = currentUrl.value;
   document.title = [what, titleOf(view), "Keyhold"].filter(Boolean).join(" · ");
 });
+effect(() => {
+  if (callerChanges.value > 0) nodes.value = [];
+});
+ignoreStrayClicks();
 announceChanges();
 void resumeSignOn().then((isConsole) => {
   if (isConsole) followSession();

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Busy, useBusy } from "./design/labels.tsx";
+import { confirmDiscard, useUnsaved } from "./unsaved.ts";
 
 /** An equivalent command for another tool. */
 export type EquivalentCommand = { readonly name: string; readonly text: string };
@@ -94,8 +95,12 @@ export function Confirm(props: {
   readonly tone?: "danger" | "primary";
   /** Disables the action. The dialog's content should give the reason. */
   readonly isDisabled?: boolean;
-  /** If it returns a promise, the dialog shows that it is working until that settles. */
+  /** Whether closing the dialog would discard the user's input. It then asks first. */
+  readonly isEdited?: boolean;
+  /** If it returns a promise, the dialog cannot be dismissed until that settles. */
   readonly onConfirm: () => unknown;
+  /** Makes the promise of `onConfirm` settle early, for work that has several steps. */
+  readonly onStop?: (() => void) | undefined;
   readonly onCancel: () => void;
 }) {
   const { title, children, action, name, tone = "danger", isDisabled, onConfirm, onCancel } = props;
@@ -103,6 +108,7 @@ export function Confirm(props: {
   const [typed, setTyped] = useState("");
   const heading = useRef<HTMLHeadingElement>(null);
   const [isBusy, run] = useBusy();
+  const isClosed = useRef(false);
   useEffect(() => {
     const opener = document.activeElement;
     dialog.current?.showModal();
@@ -129,16 +135,31 @@ export function Confirm(props: {
       restoreFocus(opener);
     };
   }, []);
-  // The browser reports a closed dialog late, when the user may have opened the next one.
-  const dismiss = (event: Event) => {
-    // A file input's `cancel` event bubbles.
-    if (event.type === "cancel" && event.target !== dialog.current) return;
-    if (dialog.current === null) return;
-    dialog.current.close();
+  const { isEdited = false, onStop } = props;
+  useUnsaved(isEdited);
+  const close = () => {
+    isClosed.current = true;
+    dialog.current?.close();
     onCancel();
   };
+  const dismiss = () => {
+    if (isBusy) onStop?.();
+    else confirmDiscard(isEdited, close);
+  };
+  const onEscape = (event: Event) => {
+    // A file input's `cancel` event bubbles.
+    if (event.target !== dialog.current) return;
+    event.preventDefault();
+    // The browser closes a dialog on a repeated Escape, whatever the page says.
+    if (event.cancelable) dismiss();
+  };
+  const reopen = () => {
+    if (isClosed.current || dialog.current?.isConnected !== true) return;
+    dialog.current.showModal();
+    dismiss();
+  };
   return (
-    <dialog ref={dialog} aria-label={title} onCancel={dismiss} onClose={dismiss}>
+    <dialog ref={dialog} aria-label={title} onCancel={onEscape} onClose={reopen}>
       <form
         method="dialog"
         onSubmit={(event) => {
@@ -165,8 +186,8 @@ export function Confirm(props: {
         )}
         <div class="actions">
           <Busy isBusy={isBusy} />
-          <button type="button" onClick={dismiss}>
-            {props.dismissal ?? "Cancel"}
+          <button type="button" aria-disabled={isBusy && onStop === undefined} onClick={dismiss}>
+            {isBusy && onStop !== undefined ? "Stop" : (props.dismissal ?? "Cancel")}
           </button>
           <button
             type="submit"

@@ -1,6 +1,9 @@
 /** Hash routing, so that every view has a link and the browser's back button works. */
 import { computed, signal } from "@preact/signals";
-import { useLayoutEffect } from "preact/hooks";
+import { askToLeaveView, question } from "./unsaved.ts";
+
+// biome-ignore lint/performance/noBarrelFile: the views import these from here.
+export { confirmDiscard, useUnsaved } from "./unsaved.ts";
 
 /** The views, in the order of their shortcuts, and of the navigation within each group. */
 export const views = [
@@ -20,24 +23,18 @@ export const views = [
 export type ViewName = (typeof views)[number];
 
 const hash = signal(location.hash);
-/**
- * Whether the URL has changed, but the view stays until the user decides about its unsaved edits.
- */
-export const isLeaving = signal(false);
 addEventListener("hashchange", () => {
-  isLeaving.value = hasUnsavedEdits() && location.hash !== hash.value;
-  if (!isLeaving.value) hash.value = location.hash;
+  if (location.hash === hash.value) question.value = undefined;
+  else askToLeaveView(leave, stay);
 });
 
-export function leave(): void {
+function leave(): void {
   hash.value = location.hash;
-  isLeaving.value = false;
 }
 
 /** A hash change cannot be cancelled, so this puts the view's URL back. */
-export function stay(): void {
+function stay(): void {
   history.pushState(null, "", hash.value);
-  isLeaving.value = false;
 }
 
 type ParsedUrl = {
@@ -90,25 +87,3 @@ function decoded(text: string): string {
     return text;
   }
 }
-
-let editedForms = 0;
-
-/**
- * While `isEdited`, the console asks before it leaves the view, and the browser asks before it
- * leaves the page.
- */
-export function useUnsaved(isEdited: boolean): void {
-  useLayoutEffect(() => {
-    if (!isEdited) return;
-    editedForms++;
-    return () => void editedForms--;
-  }, [isEdited]);
-}
-
-function hasUnsavedEdits(): boolean {
-  return editedForms > 0;
-}
-
-addEventListener("beforeunload", (event) => {
-  if (hasUnsavedEdits()) event.preventDefault();
-});

@@ -4,6 +4,7 @@ import { base } from "./cluster.ts";
 import { refreshSelf } from "./design/permitted.tsx";
 import { Confirm, Problem } from "./parts.tsx";
 import { hasLogin, loginName, needsSignIn, signIn, signOut, token } from "./session.ts";
+import { askToEndPage } from "./unsaved.ts";
 
 const rejected = "This token is invalid, expired or revoked.";
 const loginRejected =
@@ -23,13 +24,14 @@ export async function resumeSignOn(): Promise<boolean> {
 }
 
 /** Signs out, whichever way the user signed in. */
-export function endSession(): Promise<void> {
-  return hasLogin()
-    ? loadSignOn().then(
-        ({ endLogin }) => endLogin(),
-        () => signOut(),
-      )
-    : signOut();
+export function endSession(): void {
+  askToEndPage(() => {
+    if (!hasLogin()) return void signOut();
+    void loadSignOn().then(
+      ({ endLogin }) => endLogin(),
+      () => signOut(),
+    );
+  });
 }
 
 /** A pasted token ends single sign-on, whose next renewal would replace it. */
@@ -89,7 +91,7 @@ export function SignInAgain() {
   return (
     <>
       <p class="problem" role="alert">
-        You are signed out, so this page is not updated.{" "}
+        You are signed out.{" "}
         <button type="button" onClick={() => setDismissed(false)}>
           Sign in again
         </button>

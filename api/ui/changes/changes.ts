@@ -12,6 +12,7 @@ import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { client } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { pretty } from "../json-text.ts";
+import { hasDraft } from "../unsaved.ts";
 import { count, failedWrite } from "../words.ts";
 
 export type Content = Pick<ConfigItem, "value" | "contentType">;
@@ -33,6 +34,7 @@ export const draft = signal<ReadonlyMap<string, Change>>(new Map());
 /** The user's own change request, while the draft holds what will replace its changes. */
 export const amending = signal<ChangeRecord | undefined>(undefined);
 effect(() => {
+  hasDraft.value = draft.value.size > 0;
   if (draft.value.size === 0) amending.value = undefined;
 });
 

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { holdView } from "../unsaved.ts";
 import { moment } from "../words.ts";
 
 export function Badge(props: {
@@ -37,7 +38,7 @@ export function Ago({ time }: { readonly time: string }) {
 
 /**
  * Returns whether a task is running, and a function that starts one unless another is still
- * running.
+ * running. The user cannot leave the view meanwhile.
  */
 export function useBusy(): readonly [boolean, (task: () => unknown) => void] {
   const [isBusy, setBusy] = useState(false);
@@ -45,10 +46,12 @@ export function useBusy(): readonly [boolean, (task: () => unknown) => void] {
   const isRunning = useRef(false);
   const run = async (task: () => unknown) => {
     if (isRunning.current) return;
+    const request = task();
+    if (!(request instanceof Promise)) return;
     isRunning.current = true;
     setBusy(true);
     try {
-      await task();
+      await holdView(request);
     } finally {
       isRunning.current = false;
       setBusy(false);

@@ -1,6 +1,5 @@
 import type { ComponentType } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { Problem } from "../parts.tsx";
 import { Loading } from "./labels.tsx";
 
 /** Returns a component whose code is fetched when it is first rendered. */
@@ -11,6 +10,7 @@ export function lazy<Props extends object>(
   return (props) => {
     const [state, setState] = useState<"loading" | "loaded" | "failed">("loading");
     useEffect(() => {
+      if (state !== "loading") return;
       load().then(
         (component) => {
           Loaded = component;
@@ -18,10 +18,15 @@ export function lazy<Props extends object>(
         },
         () => setState("failed"),
       );
-    }, []);
+    }, [state]);
     if (Loaded !== undefined) return <Loaded {...props} />;
     return state === "failed" ? (
-      <Problem text="Cannot load this view. Reload the page." />
+      <p class="problem" role="alert">
+        Cannot load this part of the console.{" "}
+        <button type="button" onClick={() => setState("loading")}>
+          Try again
+        </button>
+      </p>
     ) : (
       <Loading />
     );

@@ -1,4 +1,4 @@
-import { signal } from "@preact/signals";
+import { batch, effect, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
 import type { Self } from "../../../openapi/generated/types.ts";
@@ -19,6 +19,7 @@ import {
 import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { readJson } from "../cluster.ts";
 import type { ViewName } from "../routing.ts";
+import { needsSignIn } from "../session.ts";
 import { denialOfView } from "./access.ts";
 
 /**
@@ -35,11 +36,22 @@ export type Need = {
 /** The caller's identity and grants. Undefined until the node has responded. */
 export const self = signal<Self | undefined>(undefined);
 
-/** Reads `self` again. Call it after a change to roles or principals. */
-export async function refreshSelf(): Promise<void> {
+/** False from the rejection of a token until `self` has been read with the next one. */
+export const isIdentified = signal(true);
+effect(() => {
+  if (needsSignIn.value) isIdentified.value = false;
+});
+
+/** Reads `self` again, and returns whether it could. Call it after a change to roles or principals. */
+export async function refreshSelf(): Promise<boolean> {
   const found = await readJson<Self>("/v1/identity/self");
-  // An equal value would render every view again.
-  if (found && JSON.stringify(found) !== JSON.stringify(self.peek())) self.value = found;
+  if (found === undefined) return false;
+  batch(() => {
+    // An equal value would render every view again.
+    if (JSON.stringify(found) !== JSON.stringify(self.peek())) self.value = found;
+    isIdentified.value = !needsSignIn.peek();
+  });
+  return true;
 }
 
 /**

@@ -12,10 +12,6 @@ const EntryView = lazy(async () => (await import("./entry-view.tsx")).EntryView)
 const NewEntry = lazy(async () => (await import("./entry-view.tsx")).NewEntry);
 const SaveDialog = lazy(async () => (await import("../changes/save-dialog.tsx")).SaveDialog);
 
-addEventListener("beforeunload", (event) => {
-  if (draft.value.size > 0) event.preventDefault();
-});
-
 /** A path that ends in a slash is a folder, unless `as=key` selects the key of that name. */
 export function KeysView() {
   const { what: path, parameters } = currentUrl.value;
