@@ -12,7 +12,7 @@ import type {
   SchemaViolation,
   ServiceError,
 } from "../../src/service/service.ts";
-import { policyRoot } from "../../src/service/service.ts";
+import { notRaisedText, policyRoot } from "../../src/service/service.ts";
 import { lockHolderShape } from "../../src/wire/shapes.ts";
 import type { ValidationError } from "./parameters.ts";
 import type { Reply } from "./reply.ts";
@@ -317,6 +317,20 @@ export const serviceErrors: Table<ServiceError> = {
   rolloutNotFound: define(
     "rollout_not_found",
     () => "This key has no active rollout. Its history shows how the last one ended.",
+  ),
+  rolloutNotRaised: define("rollout_not_raised", ({ percent, wanted }) => ({
+    detail: notRaisedText(percent, wanted ?? undefined),
+    extensions: { percent },
+  })),
+  rolloutFalls: define("invalid_request", ({ step }) =>
+    invalidRequest(
+      `Step ${step + 1} has a lower percentage than step ${step}, so clients would lose the new value again. Put the steps in rising order.`,
+    ),
+  ),
+  rolloutChangesNothing: define("invalid_request", () =>
+    invalidRequest(
+      "The rollout's value is the one that the key already has, so no client would get a new value. To widen a rollout in progress, raise it. To end one, abort it.",
+    ),
   ),
   rolloutUnhealthy: define("rollout_unhealthy", (error) => {
     const { healthKey } = error;

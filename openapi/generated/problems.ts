@@ -42,6 +42,7 @@ export const problems = {
   precondition_required: { status: 428, title: "Precondition required", schema: "PreconditionRequiredProblem" },
   approval_required: { status: 409, title: "Approval required", schema: "ApprovalRequiredProblem" },
   rollout_not_found: { status: 404, title: "Rollout not found", schema: "RolloutNotFoundProblem" },
+  rollout_not_raised: { status: 409, title: "Rollout not raised", schema: "RolloutNotRaisedProblem" },
   rollout_unhealthy: { status: 409, title: "Rollout health check failed", schema: "RolloutUnhealthyProblem" },
   prefix_full: { status: 507, title: "Prefix quota exceeded", schema: "PrefixFullProblem" },
   quota_exceeded: { status: 507, title: "Storage quota exceeded", schema: "QuotaExceededProblem" },

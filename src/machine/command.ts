@@ -142,6 +142,17 @@ export type CommandBody =
       readonly comment: string | null;
       readonly override?: string;
     }
+  /** Takes a rollout to a higher percentage now, as `rollout-steps.ts` describes. */
+  | {
+      readonly kind: "rolloutRaise";
+      readonly key: string;
+      /** Null for that of the next higher step. */
+      readonly percent: number | null;
+      readonly precondition: Precondition;
+      /** Null keeps the rollout's comment. */
+      readonly comment: string | null;
+      readonly override?: string;
+    }
   /** Ends a rollout: all clients get its value, or none does. */
   | {
       readonly kind: "rolloutEnd";
@@ -573,6 +584,7 @@ export type CommandResults = {
   readonly configAdd: ConfigAdded;
   readonly transaction: Transacted;
   readonly rolloutStart: ConfigWritten;
+  readonly rolloutRaise: ConfigWritten & { readonly percent: number };
   readonly rolloutEnd: ConfigWritten;
   readonly reviewPropose: { readonly id: Revision; readonly revision: Revision };
   readonly reviewDecide: { readonly id: Revision; readonly revision: Revision };
@@ -667,6 +679,12 @@ export type CommandError =
   | { readonly kind: "schemaViolation"; readonly violations: readonly SchemaViolation[] }
   | { readonly kind: "leaseNotFound"; readonly leaseId: LeaseId }
   | { readonly kind: "rolloutNotFound" }
+  /** The rollout is at `percent`. `wanted` is not above that, or is null and no later step is. */
+  | { readonly kind: "rolloutNotRaised"; readonly percent: number; readonly wanted: number | null }
+  /** The step with this index has a lower percentage than the one before it. */
+  | { readonly kind: "rolloutFalls"; readonly step: number }
+  /** A rollout's value is the one that its key has. */
+  | { readonly kind: "rolloutChangesNothing" }
   /** A rollout would be aborted at once, because this key is not `true`. */
   | { readonly kind: "rolloutUnhealthy"; readonly healthKey: string }
   /** `revision` is the newest. */

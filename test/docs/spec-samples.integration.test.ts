@@ -94,7 +94,7 @@ const needs: readonly [RegExp, (api: TestApi) => Promise<void>][] = [
   [/cluster\/members"/, async () => undefined],
   [/rollback\/payments/, (api) => upTo(api, 5)],
   [
-    /rollouts\/.*\/(promote|abort)/,
+    /rollouts\/.*\/(raise|promote|abort)/,
     at(5, "POST", "/v1/rollouts/payments/db/pool/start", { value: 1, steps: [{ percent: 5 }] }),
   ],
   [

@@ -72,6 +72,8 @@ export const frozenCommands: Readonly<Record<string, string>> = {
   "lockProclaim 1": "0218016e0707036d6500",
   "rolloutStart 1": "0219016b00000131010a00000000",
   "rolloutStart 2": "0219016b00000131010501ac02010161016201016800",
+  "rolloutRaise 1": "022c016b00000000",
+  "rolloutRaise 2": "022c016b000263011900",
   "rolloutEnd 1": "021a016b000000",
   "rolloutEnd 2": "021a016b000100",
   "reviewPropose 1": "022001016b0103612f620263030001ff047768790100010a000000010702016b016d00",

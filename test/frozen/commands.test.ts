@@ -60,6 +60,7 @@ const commands: {
       healthKey: "h",
     }),
   ],
+  rolloutRaise: [make.raiseRollout("k"), { ...make.raiseRollout("k", 25), comment: "c" }],
   rolloutEnd: [make.endRollout("k", "promoted"), make.endRollout("k", "aborted")],
   reviewPropose: [
     {

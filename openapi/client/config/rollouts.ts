@@ -33,14 +33,27 @@ export type RolloutEndOptions = WriteOptions & { readonly expect?: { readonly re
 export type RolloutOptions = RolloutEndOptions &
   OverrideOptions & {
     /**
-     * From 1 to 16 steps. If the last step has `forMs`, the value is promoted after it. Otherwise
-     * that step lasts until you promote or abort.
+     * From 1 to 16 steps, whose percentages must not fall. If the last step has `forMs`, the value
+     * is promoted after it. Otherwise that step lasts until you raise, promote or abort.
      */
     readonly steps: readonly wire.RolloutStep[];
     /** Subjects with all of these labels get the new value in every step. */
     readonly labels?: Readonly<Record<string, string>>;
     /** Abort the rollout as soon as this key is deleted or has any value other than `true`. */
     readonly healthKey?: string;
+    readonly comment?: string;
+  };
+
+/**
+ * Options of `config.rollouts.raise`.
+ *
+ * @category Optional
+ */
+export type RolloutRaiseOptions = RolloutEndOptions &
+  OverrideOptions & {
+    /** An integer above the current percentage, up to 100. The default is the next higher step's. */
+    readonly percent?: number;
+    /** By default, the rollout keeps its comment. */
     readonly comment?: string;
   };
 
@@ -53,7 +66,7 @@ export type RolloutClient = {
   /**
    * Starts rolling out a JSON value of at most 64 KiB on an existing key, replacing any active
    * rollout. Any other write to the key cancels the rollout. Fails with `rollout_unhealthy` if the
-   * health key is not `true`.
+   * health key is not `true`, and with `invalid_request` if the key already has the value.
    *
    * @example
    * ```ts
@@ -66,6 +79,18 @@ export type RolloutClient = {
     value: unknown,
     options: RolloutOptions,
   ) => CallResult<"startRollout">;
+  /**
+   * Takes a rollout to its next step now, or to `percent`. It keeps its value, labels, health key
+   * and higher steps. A percentage that no step has lasts as long as the step below it would have.
+   * Fails with `rollout_not_raised` if the percentage is not above the current one, or if there is
+   * no higher step, and with `rollout_not_found` if the rollout has ended.
+   *
+   * @example
+   * ```ts
+   * await unwrap(client.config.rollouts.raise("flags/checkout", { percent: 25 }));
+   * ```
+   */
+  readonly raise: (key: string, options?: RolloutRaiseOptions) => CallResult<"raiseRollout">;
   /**
    * Gives the new value to all clients now. Fails with `rollout_not_found` if the rollout has
    * already ended.
@@ -117,6 +142,20 @@ export function createRollouts(transport: Transport): RolloutClient {
             params: { path: { key }, header: overrideHeader(options) },
             body,
             bodySerializer: () => text,
+          }),
+      });
+    },
+    raise: (key, { percent, comment, expect, ...options } = {}) => {
+      const body = defined({ percent, comment, expect: encodeExpectation<undefined>(expect) });
+      return mutate(transport, options, {
+        operation: "raiseRollout",
+        name: key,
+        footprint: { keys: [String(key)] },
+        send: (target) =>
+          rest.POST("/v1/rollouts/{key}/raise", {
+            ...target,
+            params: { path: { key }, header: overrideHeader(options) },
+            body,
           }),
       });
     },

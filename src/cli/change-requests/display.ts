@@ -8,6 +8,7 @@ import { jsonAsWritten } from "../../base/exact-json.ts";
 import { mask } from "../../isomorphic/access/sensitive.ts";
 import { decidersOf } from "../../isomorphic/changes/deciders.ts";
 import { type Merge, mergeOf } from "../../isomorphic/changes/merge.ts";
+import { approvalEffect } from "../../isomorphic/changes/rollouts.ts";
 import { textInBytes } from "../../isomorphic/formats/text.ts";
 import { stagedRoot } from "../../machine/rule-keys.ts";
 import type { ShowValue } from "../cluster/masking.ts";
@@ -135,7 +136,8 @@ function warningsOf(record: ChangeRecord): readonly string[] {
     if (state !== "pending") continue;
     const before = (movedTo ?? base)?.entry;
     if (movedTo !== undefined) warnings.push(`${key} has changed since this was proposed.`);
-    if (before?.rollout !== undefined) warnings.push(`Approving cancels the rollout of ${key}.`);
+    const onRollout = approvalEffect(record, key);
+    if (onRollout !== undefined) warnings.push(onRollout.text);
     if (before?.leaseId && !deletes && rollout === undefined)
       warnings.push(`Approving detaches ${key} from its lease, so it no longer expires.`);
   }

@@ -115,6 +115,7 @@ export function clientFor(command: Command, client: KeyholdClient): KeyholdClien
         ...rollouts,
         start: (key, value, options) =>
           advised(rollouts.start(key, value, { ...options, ...override })),
+        raise: (key, options) => advised(rollouts.raise(key, { ...options, ...override })),
         promote: (key, options) => advised(rollouts.promote(key, { ...options, ...override })),
       },
     },

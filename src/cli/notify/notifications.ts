@@ -1,5 +1,7 @@
 /** What `keyhold notify` reports. A notification is also the JSON body of a webhook request. */
+
 import type { ConfigEntry, WatchEvent } from "../../../openapi/client/index.ts";
+import { effectOn } from "../../isomorphic/changes/rollouts.ts";
 import { governedPrefix, policyDifferences } from "../../machine/activity.ts";
 import { deletionType, policyRoot, stagedRoot } from "../../machine/rule-keys.ts";
 import { formatValue } from "../terminal/output.ts";
@@ -207,8 +209,14 @@ function stepOf(event: ConfigEvent, revision: number) {
 
 function rolloutStage(event: ConfigEvent) {
   const after = event.kind === "configPut" ? event : undefined;
-  if (after?.rollout !== undefined) return after.rollout.step === 0 ? "started" : "advanced";
   const before = previousOf(event);
+  if (after?.rollout !== undefined) {
+    const { rollout } = after;
+    const version = { value: rollout.value, contentType: "application/json" };
+    // An approved raise is a new rollout, whose first step is above that of the earlier one.
+    const isRaise = before?.rollout && effectOn(before.rollout, version, rollout) === "raises";
+    return rollout.step > 0 || isRaise ? "advanced" : "started";
+  }
   if (before?.rollout === undefined) return undefined;
   if (after === undefined) return "cancelled";
   const value = formatValue(after.value);

@@ -124,6 +124,7 @@ const exitByError = {
   out_of_range: "conflict",
   approval_required: "denied",
   rollout_not_found: "notFound",
+  rollout_not_raised: "conflict",
   rollout_unhealthy: "conflict",
   lock_held: "conflict",
   already_held: "conflict",

@@ -28,6 +28,7 @@ export function movedBytesOf(tables: TableReader, body: CommandBody, bytesMax: n
     case "configDelete":
     case "configAdd":
     case "rolloutStart":
+    case "rolloutRaise":
     case "rolloutEnd":
       return bytesAt(tables, body.key);
     case "configDeleteRange":

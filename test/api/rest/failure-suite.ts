@@ -166,7 +166,7 @@ const faults: readonly {
     fault: { kind: "revisionMismatch", actual: null },
     code: "revision_mismatch",
     status: 412,
-    samples: [...rolloutEnds, ...of("startRollout", "deletePrefix")],
+    samples: [...rolloutEnds, ...of("startRollout", "raiseRollout", "deletePrefix")],
   },
   {
     fault: { kind: "reviewConflict", cause: "pending", key: "k" },

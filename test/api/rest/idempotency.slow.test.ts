@@ -137,6 +137,7 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
     });
   },
   startRollout: () => twice(samples.startRollout),
+  raiseRollout: () => twice(samples.raiseRollout),
   promoteRollout: () => twice(samples.promoteRollout),
   abortRollout: () => ask(samples.startRollout).then(() => twice(samples.abortRollout)),
   proposeChanges: async () => {

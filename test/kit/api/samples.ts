@@ -83,8 +83,9 @@ export const samples: Readonly<Record<OperationId, Sample>> = {
   startRollout: {
     method: "POST",
     path: "/v1/rollouts/k/start",
-    body: { value: 1, steps: [{ percent: 1 }] },
+    body: { value: 100, steps: [{ percent: 1 }] },
   },
+  raiseRollout: { method: "POST", path: "/v1/rollouts/k/raise", body: { percent: 75 } },
   promoteRollout: { method: "POST", path: "/v1/rollouts/k/promote", body: {} },
   abortRollout: { method: "POST", path: "/v1/rollouts/k/abort", body: {} },
   listChangeRequests: { method: "GET", path: "/v1/change-requests" },

@@ -68,12 +68,13 @@ export async function expectExactName(
     await must(config.rollouts.start(name, 3, { steps: [{ percent: 1 }] })),
     await must(config.rollouts.abort(name)),
     await must(config.rollouts.start(name, 4, { steps: [{ percent: 1 }] })),
+    await must(config.rollouts.raise(name, { percent: 2 })),
     await must(config.rollouts.promote(name)),
     // A barrier takes only a key that has counted nothing else.
     await must(config.add(name, -4)),
     await must(client.barriers.arrive(name, { parties: 1 })),
   ];
-  expect(results.map(({ key }) => key)).toEqual(Array(14).fill(name));
+  expect(results.map(({ key }) => key)).toEqual(Array(15).fill(name));
   await must(
     config.requests.approve(await must(config.requests.propose([{ key: name, value: 7 }]))),
   );

@@ -48,6 +48,30 @@ test("live configs follow a rollout by label, its abort by the health key, and i
   await seen().toEqual(["newer", "newer"]);
 });
 
+test("a raise reaches more live configs, and takes the value from none", async () => {
+  const { config } = connect();
+  await must(config.put("raised/checkout", "old"));
+  const [canary, rest] = ["canary", "rest"].map((ring) =>
+    config.live("raised/", { defaults: { checkout: "" }, subject: { id: ring, labels: { ring } } }),
+  );
+  const seen = () =>
+    expect.poll(() => [canary, rest].map(({ value }) => value["checkout"]), { timeout: 10_000 });
+  const plan = { steps: [{ percent: 0 }], labels: { ring: "canary" } };
+  const { modRevision } = await must(config.rollouts.start("raised/checkout", "new", plan));
+  await seen().toEqual(["new", "old"]);
+  const options = { percent: 100, expect: { revision: modRevision } };
+  expect(await must(config.rollouts.raise("raised/checkout", options))).toMatchObject({
+    percent: 100,
+  });
+  await seen().toEqual(["new", "new"]);
+  expect(await config.rollouts.raise("raised/checkout", options)).toMatchObject({
+    error: { code: "revision_mismatch" },
+  });
+  expect(await config.rollouts.raise("raised/checkout")).toMatchObject({
+    error: { code: "rollout_not_raised", percent: 100 },
+  });
+});
+
 test("a planned rollback is rejected if one of its keys has changed since", async () => {
   const { config } = connect();
   const toRevision = (await must(config.put("back/a", 1))).modRevision;

@@ -29,6 +29,7 @@ const growing: readonly CommandBody["kind"][] = [
   "lockAcquireAll",
   "lockProclaim",
   "rolloutStart",
+  "rolloutRaise",
   "reviewPropose",
   "reviewDecide",
   "jobPut",

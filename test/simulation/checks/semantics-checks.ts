@@ -218,14 +218,23 @@ export class SemanticsAudit {
     const asked = body?.kind === "rolloutEnd" && body.key === key ? body.outcome : undefined;
     const hasLostAccess = record.comment?.includes("access") && this.#demoted.has(before.author);
     const hasFailed = record.comment?.includes("health") === true || hasLostAccess === true;
+    // The entry of a raise can also take a step that is due, so the kind alone does not tell.
+    const percent = record.rollout?.steps[record.rollout.step]?.percent ?? 0;
+    const isRaise =
+      body?.kind === "rolloutRaise" &&
+      body.key === key &&
+      percent > (steps[step]?.percent ?? 0) &&
+      percent === (body.percent ?? steps[step + 1]?.percent) &&
+      textOf(record.rollout?.value) === textOf(value) &&
+      record.rollout?.healthKey === before.rollout.healthKey;
     const end =
       !this.#isHealthy(before) || hasFailed
         ? "aborted"
-        : (asked ?? (step + 1 < steps.length ? undefined : "promoted"));
+        : (asked ?? (isRaise || step + 1 < steps.length ? undefined : "promoted"));
     const isRight =
       textOf(record.value) === textOf(end === "promoted" ? value : before.value) &&
       record.rollout?.step === (end ? undefined : step + 1);
-    const isDue = hasFailed || asked !== undefined || nowMs >= stepEndMs(before);
+    const isDue = hasFailed || isRaise || asked !== undefined || nowMs >= stepEndMs(before);
     this.#check(
       "rollouts",
       isRight && isDue,

@@ -48,6 +48,9 @@ export function resultOf<Value>(result: Result<Value, ServiceError>): ClientResu
     case "keysMoved":
     case "notProposer":
     case "rolloutNotFound":
+    case "rolloutNotRaised":
+    case "rolloutFalls":
+    case "rolloutChangesNothing":
     case "rolloutUnhealthy":
     case "leaseNotFound":
     case "lockHeld":

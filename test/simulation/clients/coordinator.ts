@@ -205,6 +205,7 @@ function* withConfig(random: RandomStream, newestRevision: number): Scenario {
   });
   if (random.chance(0.02))
     yield { kind: "historyCompact", revision: toRevision(Math.max(0, newestRevision - 50)) };
+  if (random.chance(0.5)) yield make.raiseRollout(key, random.pick([null, null, 10, 30, 80]));
   if (random.chance(0.25)) return;
   yield random.pick<CommandBody>([
     make.put(healthKey, "false"),

@@ -135,6 +135,9 @@ const configSamples: Record<string, Sample> = {
   "config.rollouts.start": after(versions, ({ config, name }) =>
     config.rollouts.start(name, {}, { steps }),
   ),
+  "config.rollouts.raise": after(rollout, ({ config, name }) =>
+    config.rollouts.raise(name, { percent: 75 }),
+  ),
   "config.rollouts.promote": after(rollout, ({ config, name }) => config.rollouts.promote(name)),
   "config.rollouts.abort": after(rollout, ({ config, name }) => config.rollouts.abort(name)),
   "config.requests.propose": only(({ config, name }) =>

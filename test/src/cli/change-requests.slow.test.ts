@@ -329,9 +329,43 @@ test("the promotion of a rollout can be proposed before its last step", async ()
   await outputOf("bob", `request approve ${start} ${start}`);
   expect((await run("bob", "rollout promote p/early/a")).stderr).toContain("add --propose");
   const id = await outputOf("ann", "rollout promote p/early/a --propose -o raw");
+  expect(await outputOf("bob", `request show ${id}`)).toContain(
+    "Approving promotes the rollout of p/early/a, which is at 5% of clients",
+  );
   await outputOf("bob", `request approve ${id} ${id}`);
   const promoted = unwrap(await client.config.get("p/early/a"));
   expect([promoted.value, promoted.rollout]).toEqual([2, undefined]);
+});
+
+test("a rollout is raised directly, or by a request that keeps its labels and its health key", async () => {
+  await put("p/wide/a", 1);
+  await put("p/wide-health", true);
+  const plan = "--steps 5:1h,20:2h,50 --label ring=0 --health p/wide-health";
+  await outputOf("bob", `rollout start p/wide/a 2 ${plan}`);
+  expect(await outputOf("bob", "rollout raise p/wide/a")).toBe(
+    "raised the rollout of p/wide/a to 20%",
+  );
+  for (const line of ["rollout raise p/wide/a --to 20", "rollout raise p/wide/a --to 20 --propose"])
+    expect(await run("bob", line)).toMatchObject({
+      status: 4,
+      stderr: expect.stringContaining("is at 20%, so 20% would not raise it"),
+    });
+
+  unwrap(await client.config.policies.set("p/wide/", { approvalRequired: true }));
+  const id = await outputOf("ann", "rollout raise p/wide/a --to 30 --propose -o raw");
+  expect(await outputOf("bob", `request show ${id}`)).toMatch(
+    /Rollout: 30%.*Approving raises the rollout of p\/wide\/a from 20% to 30%/s,
+  );
+  await outputOf("bob", `request approve ${id} ${id}`);
+  expect(unwrap(await client.config.get("p/wide/a"))).toMatchObject({
+    value: 1,
+    rollout: {
+      value: 2,
+      steps: [{ percent: 30, forMs: 7_200_000 }, { percent: 50 }],
+      labels: { ring: "0" },
+      healthKey: "p/wide-health",
+    },
+  });
 });
 
 test("an amendment that moves a rollout to another key names both", async () => {

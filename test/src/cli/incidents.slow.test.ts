@@ -78,13 +78,14 @@ const writes = Object.entries({
   "rollback P/ --to OLD": { n: 1 },
   "rollback P/ --to OLD --in-parts": null,
   "rollout start P/n 3 --steps 5": { n: 2 },
+  "rollout raise P/n": { n: 2 },
   "rollout promote P/n": { n: 3 },
 }).map(([line, values], number) => ({ line, values, number }));
 
 /** Protects `prefix`, and returns a function that runs `line` there. */
 async function prepare(line: string, prefix: string) {
   const old = await protect(prefix);
-  if (line.includes("promote"))
+  if (/raise|promote/.test(line))
     await keyhold(
       "rollout",
       "start",

@@ -56,6 +56,7 @@ test.each([
   ["mv P/j P/k --force", true],
   ["mv P/j P/k --force --dry-run", true],
   ["rollout start P/k 3 --steps 5", true],
+  ["rollout raise P/k --to 50", true],
   ["rollout promote P/k", true],
   ["rollout abort P/k", true],
   ["rollback P/ --to REV --exclude P/j", true],
@@ -69,7 +70,7 @@ test.each([
     const key = `${folder}k`;
     const revision = await put(key, 1);
     await Promise.all([put(key, 2, options), put(`${folder}j`, 2, options)]);
-    if (/promote|abort/.test(command)) await run(`rollout start ${key} 3 --steps 5`);
+    if (/raise|promote|abort/.test(command)) await run(`rollout start ${key} 3 --steps 5`);
     vi.stubEnv("VISUAL", "echo 3 >");
     const { status, stderr } = await run(
       command.replaceAll("P/", folder).replace("REV", String(revision)).replace("FILE", file),

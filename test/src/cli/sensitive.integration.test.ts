@@ -155,6 +155,8 @@ const lines: Readonly<Record<string, Outcome>> = {
   "rollout start P/secret/password SECRET --steps 5": 0,
   "rollout ls P/": "sensitive",
   "rollout show P/secret/rolling": "sensitive",
+  "rollout raise P/secret/rolling --to 50": 0,
+  "rollout raise P/secret/rolling --to 50 --propose": 0,
   "rollout promote P/secret/rolling": 0,
   "rollout promote P/secret/rolling --propose": 0,
   "rollout abort P/secret/rolling": 0,

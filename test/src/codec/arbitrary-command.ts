@@ -169,6 +169,12 @@ const rows: Rows = {
       { noNullPrototype: true },
     ),
   }),
+  rolloutRaise: fc.record({
+    key: name,
+    precondition,
+    comment: textOrNull,
+    percent: fc.option(fc.integer({ min: 0, max: 100 })),
+  }),
   rolloutEnd: fc.record({
     key: name,
     precondition,
@@ -360,6 +366,7 @@ const optionalFields: { readonly [Kind in keyof Rows]?: Record<string, fc.Arbitr
     ),
   },
   rolloutStart: { override },
+  rolloutRaise: { override },
   rolloutEnd: { override },
   reviewPropose: { seen },
   reviewDecide: { seen },

@@ -151,6 +151,20 @@ describe.each([
     expect(readMeta(store.tables).rollouts).toEqual([]);
   });
 
+  test("no one can raise its rollout, and one that another principal has raised continues", () => {
+    const { store, replaceAnn } = prepared();
+    for (const key of ["left", "raised"]) {
+      store.do(make.put(key, "1"));
+      store.as("ann", make.rollout(key, "2", { steps }));
+    }
+    store.as("anna", make.raiseRollout("raised", 50));
+    replaceAnn();
+    expect(store.as("anna", make.raiseRollout("left", 50))).toEqual({ kind: "rolloutNotFound" });
+    store.advance(1_000).tick();
+    store.settle();
+    expect([store.text("left"), store.text("raised")]).toEqual(["1", "2"]);
+  });
+
   test("its change requests cannot be approved, and each is withdrawn in one revision", () => {
     const { store, replaceAnn } = prepared();
     store.do(make.put("_policies/p/", '{"approvalRequired":true}'));

@@ -88,6 +88,8 @@ const planFields = {
       "rollout",
       "rollout",
       "rollout",
+      "raiseRollout",
+      "raiseRollout",
       "endRollout",
     ],
     ...["role", "role", "principal", "token", "unrole", "unprincipal", "revokeToken"],
@@ -157,6 +159,7 @@ export function ruledSteps(length: number): fc.Arbitrary<readonly Plan[]> {
       "health",
       "rollout",
       "rollout",
+      "raiseRollout",
       "endRollout",
     ],
     ...["policy", "policy", "stage", "stage", "approve", "approve", "approve", "pin", "compact"],
@@ -215,12 +218,17 @@ export function bodyOf(plan: Plan, model: NaiveModel): CommandBody | undefined {
     case "rollout": {
       const steps = [
         { percent: 10, forMs: 1 + (ttlMs % 9) },
-        { percent: 50, forMs: waitMs === 0 ? null : 1 + (waitMs % 9) },
+        { percent: pick === 7 ? 5 : 50, forMs: waitMs === 0 ? null : 1 + (waitMs % 9) },
       ];
       const asked = make.rollout(picked(model.keys, pick)?.key ?? key, `${ttlMs}`, {
         steps,
         healthKey: plan.existing ? "m" : null,
       });
+      return stale ? { ...asked, precondition: preconditionOf(plan, model) } : asked;
+    }
+    case "raiseRollout": {
+      const percent = plan.existing ? null : 10 * (ttlMs % 11);
+      const asked = make.raiseRollout(picked(model.rollouts, pick)?.key ?? key, percent);
       return stale ? { ...asked, precondition: preconditionOf(plan, model) } : asked;
     }
     case "endRollout":

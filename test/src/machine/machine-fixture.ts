@@ -120,6 +120,10 @@ export const make = {
       comment: null,
     } as const;
   },
+  raiseRollout(key: string, percent: number | null = null) {
+    const precondition = noPrecondition;
+    return { kind: "rolloutRaise", key, percent, precondition, comment: null } as const;
+  },
   endRollout(key: string, outcome: "promoted" | "aborted") {
     return { kind: "rolloutEnd", key, outcome, precondition: noPrecondition } as const;
   },

@@ -37,6 +37,7 @@ function deedsOf(body: CommandBody): readonly Deed[] {
         { verb: "write", kind: "config", name: body.key },
         ...reading("config", body.plan.healthKey),
       ];
+    case "rolloutRaise":
     case "rolloutEnd":
       return [{ verb: "write", kind: "config", name: body.key }];
     case "lockAcquireAll":

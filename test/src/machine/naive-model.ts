@@ -86,6 +86,8 @@ export class NaiveModel extends NaiveLocks {
         return this.transact(body);
       case "rolloutStart":
         return this.startRollout(body);
+      case "rolloutRaise":
+        return this.raiseRollout(body);
       case "rolloutEnd":
         return this.endRollout(body);
       case "historyCompact":

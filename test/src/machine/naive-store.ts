@@ -3,7 +3,7 @@
 import { err, ok } from "../../../src/base/result.ts";
 import type { PrincipalCaller } from "../../../src/machine/caller.ts";
 import type { Change } from "../../../src/machine/change.ts";
-import type { CommandError, Outcome } from "../../../src/machine/command.ts";
+import type { CommandError, ConfigWritten, Outcome } from "../../../src/machine/command.ts";
 import {
   type ConfigRecord,
   type LeaseId,
@@ -41,7 +41,7 @@ export abstract class NaiveStore {
   readonly identity = new NaiveIdentity();
   readonly retention = new NaiveRetention();
   protected open: Change[] = [];
-  /** Who has started each key's last rollout. */
+  /** Who has started or raised each key's last rollout. */
   readonly #starters = new Map<string, PrincipalCaller | null>();
   readonly #bases = new Map<string, number | undefined>();
 
@@ -103,6 +103,13 @@ export abstract class NaiveStore {
     const old = this.#withoutFailedRollout(key);
     const refusal = mismatch(body, old);
     if (refusal !== undefined || old === undefined) return err(refusal ?? { kind: "keyNotFound" });
+    const fall = plan.steps.findIndex((one, i) =>
+      plan.steps.slice(0, i).some(({ percent }) => percent > one.percent),
+    );
+    if (fall >= 0) return err({ kind: "rolloutFalls", step: fall });
+    const mayRead = this.identity.may(this.caller, { verb: "read", kind: "config", name: key });
+    if (mayRead && old.contentType === "application/json" && `${old.value}` === `${plan.value}`)
+      return err({ kind: "rolloutChangesNothing" });
     const { healthKey } = plan;
     if (healthKey !== null && !saysTrue(this.settledKey(healthKey)))
       return err({ kind: "rolloutUnhealthy", healthKey });
@@ -111,6 +118,31 @@ export abstract class NaiveStore {
     const outcome = this.#breach(wanted) ?? this.#rewrite(key, news);
     if (outcome.ok) this.#starters.set(key, this.caller);
     return outcome;
+  }
+
+  protected raiseRollout({ key, percent: wanted, ...body }: Body<"rolloutRaise">): Outcome {
+    const old = this.#withoutFailedRollout(key);
+    const refusal = mismatch(body, old);
+    if (refusal !== undefined || old?.rollout === undefined)
+      return err(refusal ?? { kind: "rolloutNotFound" });
+    const past = old.rollout.steps.slice(0, old.rollout.step + 1);
+    const now = Math.max(...past.map((one) => one.percent));
+    const higher = old.rollout.steps.filter((one) => one.percent > now);
+    const percent = wanted ?? higher[0]?.percent ?? now;
+    if (percent <= now) return err({ kind: "rolloutNotRaised", percent: now, wanted });
+    const below = old.rollout.steps.findLast((one) => one.percent < percent);
+    const later = higher.filter((one) => one.percent >= percent);
+    if (later[0]?.percent !== percent) later.unshift({ percent, forMs: below?.forMs ?? null });
+    const news = {
+      comment: body.comment ?? old.comment,
+      author: this.caller?.name ?? null,
+      rollout: { ...old.rollout, steps: [...past, ...later], step: past.length },
+    };
+    const change = { key, version: { ...old, ...news }, isConditional: hasCondition(body) };
+    const outcome = this.#breach(change) ?? this.#rewrite(key, news);
+    if (!outcome.ok) return outcome;
+    this.#starters.set(key, this.caller);
+    return ok({ ...(outcome.value as ConfigWritten), percent });
   }
 
   protected endRollout({ key, outcome, ...body }: Body<"rolloutEnd">): Outcome {

@@ -60,6 +60,44 @@ export function describeRollouts(api: () => TestApi): void {
     await put("_policies/rolled/b", { bytesMax: 1_000, preconditionRequired: true });
     expect(await outcomeOf(start("rolled/b"))).toBe("precondition_required");
     expect(await outcomeOf(post("rollouts/rolled/b/promote"))).toBe("precondition_required");
+    expect(await outcomeOf(post("rollouts/rolled/b/raise", { percent: 20 }))).toBe(
+      "precondition_required",
+    );
+  });
+
+  test("a raise keeps the value, the labels and the health key, and must go higher", async () => {
+    const raise = (body: object) => post("rollouts/rolled/e/raise", body);
+    await put("rolled/e", 1);
+    await put("rolled/health", true);
+    expect(await outcomeOf(raise({}))).toBe("rollout_not_found");
+    const kept = { value: 2, labels: { ring: "0" }, healthKey: "rolled/health" };
+    await start("rolled/e", { ...kept, steps: [{ percent: 5, forMs: 600_000 }, { percent: 20 }] });
+    expect((await raise({})).body).toMatchObject({ key: "rolled/e", percent: 20 });
+    for (const body of [{}, { percent: 20 }, { percent: 0 }])
+      expect((await raise(body)).body).toMatchObject({ code: "rollout_not_raised", percent: 20 });
+    expect(await outcomeOf(raise({ percent: 101 }))).toBe("invalid_request");
+    const { modRevision } = (await raise({ percent: 100, comment: "all well" })).body;
+    expect((await get("config/rolled/e")).body).toMatchObject({
+      value: 1,
+      modRevision,
+      comment: "all well",
+      rollout: { ...kept, percent: 100, step: 2 },
+    });
+    await post("rollouts/rolled/e/abort");
+  });
+
+  test("a rollout with falling steps or the key's own value can neither start nor be proposed", async () => {
+    await put("rolled/f", { size: 1 });
+    const falling = [{ percent: 50, forMs: 60_000 }, { percent: 10 }];
+    for (const [value, steps, detail] of [
+      [2, falling, "Step 2 has a lower percentage than step 1"],
+      [{ size: 1 }, [{ percent: 10 }], "the one that the key already has"],
+    ] as const) {
+      const refusal = { code: "invalid_request", detail: expect.stringContaining(detail) };
+      expect((await start("rolled/f", { value, steps })).body).toMatchObject(refusal);
+      const proposal = { changes: [{ key: "rolled/f", value }], rollout: { steps } };
+      expect((await post("change-requests", proposal)).body).toMatchObject(refusal);
+    }
   });
 
   test("only the last step may be endless, and no label may be too long", async () => {
@@ -114,6 +152,7 @@ export function describeRollouts(api: () => TestApi): void {
         post("rollback", { prefix: "two/", toRevision }),
         start("two/k"),
         post("rollouts/two/k/promote"),
+        post("rollouts/two/k/raise", { percent: 20 }),
       ],
       // Without authentication there is no second principal.
       post("txn", approval("two/k", { value: 5 }, await written("_staged/two/k", 5))),

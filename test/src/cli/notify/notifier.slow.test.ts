@@ -221,9 +221,12 @@ test("a rollout's steps and result are reported", async () => {
   await must(ann.config.put("health", false));
   await receiver.received(5);
   await must(rollouts.start("c/flag", "next", { steps: [{ percent: 2 }] }));
+  await must(rollouts.raise("c/flag", { percent: 3 }));
+  // The approval of a raise makes this write.
+  await must(rollouts.start("c/flag", "next", { steps: [{ percent: 4 }] }));
   await must(ann.config.put("c/flag", "other"));
 
-  const all = await receiver.received(8);
+  const all = await receiver.received(10);
   expect(
     all.map(({ type, data }) => [type, data.changes[0]?.value, data.changes[0]?.percent]),
   ).toEqual([
@@ -233,6 +236,8 @@ test("a rollout's steps and result are reported", async () => {
     ["rollout.started", "bad", 1],
     ["rollout.aborted", "new", undefined],
     ["rollout.started", "next", 2],
+    ["rollout.advanced", "next", 3],
+    ["rollout.advanced", "next", 4],
     ["config.changed", "other", undefined],
     ["rollout.cancelled", "other", undefined],
   ]);
@@ -244,7 +249,7 @@ test("values are sent on request, but not sensitive, binary or large ones", asyn
   await start("d", receiver.url, { values: true });
   await must(ann.config.put("d/plain", { size: null }));
   await must(ann.config.put("d/secret/a", "hidden"));
-  await must(ann.config.rollouts.start("d/secret/a", "hidden", { steps: [{ percent: 1 }] }));
+  await must(ann.config.rollouts.start("d/secret/a", "hidden too", { steps: [{ percent: 1 }] }));
   await must(ann.config.requests.propose([{ key: "d/secret/b", value: "hidden" }]));
   await must(ann.config.put("d/bytes", new Uint8Array([255])));
   await must(ann.config.put("d/large", "x".repeat(70_000)));

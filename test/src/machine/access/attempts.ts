@@ -144,6 +144,7 @@ export class Draws {
       make.rollout(this.#often(counter), "1", {
         healthKey: this.#often(this.#one([null, healthy])),
       }),
+    rolloutRaise: () => make.raiseRollout(this.#often(rolling), this.#one([null, 60, 60])),
     rolloutEnd: () => make.endRollout(this.#often(rolling), this.#one(["promoted", "aborted"])),
     reviewPropose: () => {
       const { key, revision } = this.#one(this.#world.proposals);

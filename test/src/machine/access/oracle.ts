@@ -618,8 +618,8 @@ class Judge {
 
 /** Schemas and the audit log see only the keys that a command's definition declares. */
 function checkDeclared(body: CommandBody, { kind, key, reason }: Change): void {
-  // The end of a rollout writes a value that its start has declared.
-  if (kind === "configPut" && body.kind !== "rolloutEnd")
+  // A raise or the end of a rollout writes a value that its start has declared.
+  if (kind === "configPut" && body.kind !== "rolloutRaise" && body.kind !== "rolloutEnd")
     check(keysPut(body).includes(key), `wrote ${key}, which its definition does not declare`);
   if (kind !== "configDeleted" || reason !== "deleted" || key.startsWith("_staged/")) return;
   const { deletedKey, deletedPrefix } = definitionOf(body);

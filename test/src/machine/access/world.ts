@@ -132,7 +132,11 @@ export function createWorld() {
   fixture.apply({ kind: "clusterVersion", version: clusterVersionSupported });
   for (const key of [counter, rolling]) fixture.do(make.add(key, 1));
   fixture.do(make.put(healthy, "true"));
-  fixture.do(make.rollout(rolling, "2"));
+  const steps = [
+    { percent: 10, forMs: 86_400_000 },
+    { percent: 50, forMs: null },
+  ];
+  fixture.do(make.rollout(rolling, "2", { steps }));
   for (const [i, caller] of [me, other].entries()) {
     fixture.caller = caller;
     const name = running[i];

@@ -23,6 +23,7 @@ export function* commands(machine: MachineFixture): Generator<CommandBody, void,
   const { modRevision: endRevision } = yield json("jobs/0", "3");
   yield { kind: "configPurge", key: "jobs/0", versions: [{ isStaged: false, endRevision }] };
   yield make.rollout("jobs/0", "4");
+  yield make.raiseRollout("jobs/0", 60);
   yield make.endRollout("jobs/0", "promoted");
   yield make.transaction([], { "jobs/00": "a", "jobs/01": "b" });
   yield make.remove("jobs/00");
