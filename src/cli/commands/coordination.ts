@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { Leader } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { previewRevoke, revokeLease } from "../../isomorphic/coordination/interruptions.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { runUnderLock } from "../programs/lock-run.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -224,7 +225,7 @@ export function defineLease(command: Command): void {
         );
         if (!read.ok) return failWith("listing leases", read.error);
         const { items } = read.value;
-        if (items.length === 0) say("No leases.");
+        if (items.length === 0) say("No leases were found.");
         await print({
           data: items,
           items,
@@ -300,13 +301,15 @@ export function defineLease(command: Command): void {
     .addHelpText("after", examples("keyhold lease revoke l42"))
     .action(
       onCluster<object, [string]>(async ({ client, print }, id) => {
-        const revoked = await client.leases.revoke(id);
-        if (!revoked.ok) return failWith(id, revoked.error);
+        const preview = await previewRevoke(client, id);
+        const result = await revokeLease(client, id, { preview, commandOf: commandLine });
+        if (!result.ok) return failWith(id, result.error);
         await print({
-          data: revoked.value,
+          data: result.value.revoked,
           raw: id,
           human: `revoked ${id}; its keys are deleted and its locks released`,
         });
+        for (const notice of result.value.notices) say(notice);
         return "ok";
       }),
     );

@@ -24,6 +24,10 @@ export function outcomeText({ outcome, cancelled }: JobRunRecord): string {
   return cancelled ? "cancelled" : outcomes[outcome];
 }
 
+export function runningOf({ runs }: Job): JobRunRecord | undefined {
+  return runs.find(({ outcome }) => outcome === "running");
+}
+
 /** Continues "paused", as in `by ann at 2027-01-04T09:30:00Z: the database is being moved`. */
 export function describePause({ by, pausedAt, reason }: JobPause): string {
   return `by ${by} at ${pausedAt.replace(/\.\d+Z$/, "Z")}${reason ? `: ${reason}` : ""}`;

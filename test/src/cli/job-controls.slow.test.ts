@@ -233,6 +233,19 @@ test("lock break says that a job's tick starts again, which cancel then prevents
   expect((await keyhold(`job once broken --rerun --tick ${day} -- true`)).status).toBe(11);
 });
 
+test("lease revoke says which run it interrupted and which rollout it aborted", async () => {
+  await begin("revoked", dayMs, { rerun: true });
+  const [{ leaseId }] = (await unwrap(client.locks.inspect("revoked"))).holders;
+  await unwrap(client.config.put("web/size", 1));
+  await unwrap(client.config.put("web/up", true, { leaseId }));
+  const plan = { steps: [{ percent: 5 }], healthKey: "web/up" };
+  await unwrap(client.config.rollouts.start("web/size", 2, plan));
+  const { status, stderr } = await keyhold(`lease revoke ${leaseId}`);
+  expect(status).toBe(0);
+  expect(stderr).toContain("This aborted the rollout of web/size");
+  expect(stderr).toContain(`the job revoked, and tick ${day} starts again`);
+});
+
 test("lock break promises no rerun of a run that allows none, or of a hold that is no run", async () => {
   await complete("other", "succeeded");
   await unwrap(client.locks.acquire("other", { ttlMs: 600_000 }));
