@@ -4,15 +4,18 @@ import { useEffect } from "preact/hooks";
 import { viewFrom } from "../../src/isomorphic/doctor/view.ts";
 import { Doctor } from "./admin/doctor.tsx";
 import { Members } from "./admin/members.tsx";
-import { base, followRates, history, nodes } from "./cluster.ts";
+import { base, followRates, history, nodes, nodesStaleSinceMs } from "./cluster.ts";
 import { Loading } from "./design/labels.tsx";
-import { healthOf, isUnreachable, leaderOf, type NodeView } from "./health.ts";
+import { healthOf, isUnreachable, leaderOf, type NodeView, unknownHealth } from "./health.ts";
 import { EquivalentCommands } from "./parts.tsx";
 import { token } from "./session.ts";
 import { Sparkline } from "./sparkline.tsx";
+import { moment } from "./words.ts";
 
 export function ClusterView() {
-  const { tone, headline, advice } = healthOf(nodes.value);
+  const staleSinceMs = nodesStaleSinceMs.value;
+  const isCurrent = staleSinceMs === undefined;
+  const { tone, headline, advice } = isCurrent ? healthOf(nodes.value) : unknownHealth;
   const rates = history.value;
   const statuses = nodes.value.flatMap(({ status }) => status ?? []);
   const limits = new Map(nodes.value.map(({ apiUrl, limit }) => [apiUrl, limit]));
@@ -22,14 +25,18 @@ export function ClusterView() {
   return (
     <>
       <section class={`health ${tone}`}>
-        <Picture nodes={nodes.value} />
+        {isCurrent && <Picture nodes={nodes.value} />}
         <div>
           <h1 data-testid="headline">{headline}</h1>
           <p>{advice}</p>
         </div>
       </section>
-      {view && <Members view={view} />}
-      {view && <Doctor view={view} />}
+      {/* The members stay, because one of their dialogs may be open. */}
+      <div style={{ filter: isCurrent ? "none" : "grayscale(1)" }}>
+        {!isCurrent && <p class="note">The members are shown as of {moment(staleSinceMs)}.</p>}
+        {view && <Members view={view} />}
+      </div>
+      {view && isCurrent && <Doctor view={view} />}
       <h2 class="metrics-title">Metrics of the node that serves this page</h2>
       <div class="sparklines">
         <Sparkline name="Changes" unit="/s" values={rates.map((rate) => rate.changesPerSecond)} />

@@ -23,6 +23,8 @@ export const client = createClient({
 
 /** All members as of the last poll. Empty before the first response. */
 export const nodes = signal<readonly NodeView[]>([]);
+/** When `nodes` was read, as a Unix time, if the polls since then have failed. */
+export const nodesStaleSinceMs = signal<number | undefined>(undefined);
 /** Whether the node that served this page responds. */
 export const isReached = signal(true);
 /** Names the limit at which that node rejected the last poll. */
@@ -31,7 +33,7 @@ export const limitNotice = signal<string | undefined>(undefined);
 export const watchesAway = signal(0);
 /** The number of watches and polls that have not caught up since the tab was hidden. */
 export const sourcesBehind = signal(0);
-/** The node's rates, oldest first, with nulls for failed polls. */
+/** The node's rates since its last failed poll, oldest first. */
 export const history = signal<readonly Rates[]>([]);
 
 const periodMs = 1_000;
@@ -55,9 +57,14 @@ export async function pause(ms: number): Promise<void> {
   while (needsSignIn.peek());
 }
 
+let nodesReadAtMs: number | undefined;
+
 export async function refreshNodes(): Promise<void> {
   const found = await readJson<ClusterNodes>("/v1/cluster/nodes");
-  if (found !== undefined) nodes.value = found.nodes;
+  nodesStaleSinceMs.value = found === undefined ? nodesReadAtMs : undefined;
+  if (found === undefined) return;
+  nodesReadAtMs = Date.now();
+  nodes.value = found.nodes;
 }
 
 /** Reads JSON with one attempt, and notes in `isReached` whether the node responded. */
@@ -88,7 +95,11 @@ export function followRates(): () => void {
     const text = await request("/metrics")
       .then((response) => (response.ok ? response.text() : undefined))
       .catch(() => undefined);
-    if (text === undefined) return;
+    if (text === undefined) {
+      before = undefined;
+      history.value = [];
+      return;
+    }
     const sample = sampleOf(text, performance.now());
     if (before !== undefined)
       history.value = [...history.value, ratesBetween(before, sample)].slice(-historyMax);

@@ -1,8 +1,8 @@
 // Countdowns for remaining TTLs. Renewals produce no events, so the cluster is polled every second
 // and the page's clock interpolates in between.
 import { signal, useComputed } from "@preact/signals";
-import { useEffect, useState } from "preact/hooks";
-import { repeat } from "./cluster.ts";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { isReached, repeat } from "./cluster.ts";
 import { moment, span } from "./words.ts";
 
 /** A response and the page time at which it was requested, so a countdown never overstates. */
@@ -36,6 +36,27 @@ export function usePolled<Value>(
     };
   }, [subject]);
   return received;
+}
+
+/**
+ * Like `usePolled`, for a view that states what it has read. It never returns the response for
+ * another subject, or one from before the node became unreachable. So do not render a dialog only
+ * while there is a response.
+ */
+export function useCurrent<Value>(
+  read: () => Promise<Value | undefined>,
+  subject: string,
+  periodMs?: number,
+): Received<Value> | undefined {
+  const wanted = `${isReached.value} ${subject}`;
+  // A subject can return, and its earlier response must not return with it.
+  const epoch = useMemo(() => ({}), [wanted]);
+  const readInEpoch = async () => {
+    const value = await read();
+    return value === undefined ? undefined : { epoch, value };
+  };
+  const received = usePolled(readInEpoch, wanted, periodMs);
+  return received?.value.epoch === epoch ? { ...received, value: received.value.value } : undefined;
 }
 
 /** The remaining time, with a progress bar if the total is known. */

@@ -35,6 +35,13 @@ export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
   );
 }
 
+/** For a list of nodes that could not be read again. The cluster may well be healthy. */
+export const unknownHealth: Health = {
+  tone: "warn",
+  headline: "The cluster's state is unknown",
+  advice: "The node that served this page does not report it. Open the console on another node.",
+};
+
 export function healthOf(nodes: readonly NodeView[]): Health {
   const health = quorumHealthOf(nodes);
   const limits = nodes.flatMap(({ id, limit }) => (limit ? `${limitText(id, limit)}.` : []));

@@ -1,9 +1,9 @@
 import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { client, isReached, nodes } from "./cluster.ts";
+import { client, isReached, nodes, nodesStaleSinceMs } from "./cluster.ts";
 import { Badge } from "./design/labels.tsx";
 import { granted, mayRead, self, viewDenial } from "./design/permitted.tsx";
-import { healthOf } from "./health.ts";
+import { healthOf, unknownHealth } from "./health.ts";
 import { changeRequestsToReview } from "./home/attention.ts";
 import { currentUrl, linkTo, type ViewName, views } from "./routing.ts";
 import { token } from "./session.ts";
@@ -183,7 +183,8 @@ function Caller() {
 
 function ClusterState() {
   if (nodes.value.length === 0 || !mayRead("cluster")) return null;
-  const { tone, headline } = healthOf(nodes.value);
+  const { tone, headline } =
+    nodesStaleSinceMs.value === undefined ? healthOf(nodes.value) : unknownHealth;
   return (
     <a class={`state ${isReached.value ? tone : "bad"}`} href={linkTo("cluster")}>
       {isReached.value ? headline : "This node is unreachable"}

@@ -1,25 +1,49 @@
 // Search and pagination keep their state in the URL, as `q` and `after`, so that a page can be
 // shared.
 import { useEffect, useRef, useState } from "preact/hooks";
+import { ok, type Result } from "../../src/base/result.ts";
 import { currentUrl, goTo, setParameter } from "./routing.ts";
 
-/** Sets `q` once typing pauses, and returns to the first page. */
-export function Search({ label }: { readonly label: string }) {
-  const search = currentUrl.value.parameters.get("q") ?? "";
+type Page<Item> = { readonly items: readonly Item[]; readonly cursor: string | null };
+
+/**
+ * Reads until it has `limit` items or the list ends. A node limits the rows that it scans for one
+ * response, so a filtered page can be empty although later ones are not.
+ */
+export async function fullPage<Item, Failure>(
+  read: (next: { limit: number; cursor?: string }) => Promise<Result<Page<Item>, Failure>>,
+  limit: number,
+  after: string | undefined,
+): Promise<Result<Page<Item>, Failure>> {
+  const items: Item[] = [];
+  let cursor = after || null;
+  do {
+    const page = await read({ limit: limit - items.length, ...(cursor !== null && { cursor }) });
+    if (!page.ok) return page;
+    items.push(...page.value.items);
+    cursor = page.value.cursor;
+  } while (cursor !== null && items.length < limit);
+  return ok({ items, cursor });
+}
+
+/** Sets `parameter`, by default `q`, once typing pauses, and returns to the first page. */
+export function Search(props: { readonly label: string; readonly parameter?: string }) {
+  const { label, parameter = "q" } = props;
+  const search = currentUrl.value.parameters.get(parameter) ?? "";
   const [typed, setTyped] = useState(search);
   useEffect(() => setTyped(search), [search]);
   useEffect(() => {
     if (typed === search) return;
     const timer = setTimeout(() => {
       setParameter("after", "");
-      setParameter("q", typed);
+      setParameter(parameter, typed);
     }, 200);
     return () => clearTimeout(timer);
   }, [typed]);
   return (
     <input
       type="search"
-      id="search"
+      id={parameter === "q" ? "search" : undefined}
       placeholder={label}
       aria-label={label}
       maxLength={256}

@@ -1,6 +1,6 @@
 /** Browser tests of the web UI on a real cluster: live updates, editing and accessibility. */
 import { join } from "node:path";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { readPages } from "../../../src/server/read-pages.ts";
 import { call } from "../../cluster/rest.ts";
@@ -9,6 +9,7 @@ import { projectRoot } from "../../kit/project-root.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";
 import type { TestNode } from "../../kit/test-node.ts";
 import { findings, hasBrowser, openPage, startBrowser } from "./browser.ts";
+import { checkLooks } from "./console.ts";
 
 const views = ["cluster", "config/app/pool", "locks", "leases", "activity", "admin/roles"] as const;
 
@@ -28,7 +29,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     });
     expect(written?.status, key).toBeLessThan(300);
   };
-  const see = (page: Page, text: string | RegExp) =>
+  const see = (page: Page | Locator, text: string | RegExp) =>
     page.getByText(text).first().waitFor({ timeout: 10_000 });
 
   beforeAll(async () => {
@@ -282,6 +283,21 @@ describe.skipIf(!hasBrowser)("the page", () => {
     for (const other of others) other.pause();
     await warning.waitFor({ timeout: 30_000 }).finally(() => others.map((other) => other.resume()));
     await warning.waitFor({ state: "detached", timeout: 30_000 });
+    await page.context().close();
+  });
+
+  test("claims no health for the cluster once its own node is dead", async () => {
+    const served = await cluster.follower();
+    const { page } = await openPage(browser, `${served.apiUrl}/ui#cluster`);
+    const headline = page.getByTestId("headline");
+    await see(headline, "All 3 voters are available");
+    await served.kill();
+    await see(headline, "The cluster's state is unknown");
+    await see(page, "The members are shown as of");
+    expect(await page.getByText("No problems were found").count()).toBe(0);
+    await checkLooks(page, "cluster-unknown");
+    await cluster.startAll();
+    await headline.getByText("All 3 voters are available").waitFor();
     await page.context().close();
   });
 
