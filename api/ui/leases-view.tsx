@@ -1,13 +1,20 @@
 import { useState } from "preact/hooks";
 import type { Lease } from "../../openapi/client/index.ts";
 import { ok } from "../../src/base/result.ts";
+import {
+  interruptionWarnings,
+  previewRevoke,
+  revokeLease,
+} from "../../src/isomorphic/coordination/interruptions.ts";
 import { base, client } from "./cluster.ts";
-import { Remaining, usePolled } from "./countdown.tsx";
+import { Remaining, useCurrent } from "./countdown.tsx";
+import { useResponse } from "./design/hooks.ts";
 import { Loading } from "./design/labels.tsx";
-import { Action, Denial, self, useDenial, useLeaseDenial } from "./design/permitted.tsx";
+import { Action, Denial, granted, self, useDenial, useLeaseDenial } from "./design/permitted.tsx";
 import { Table } from "./design/table.tsx";
 import { hasPrincipals, LeaseLink } from "./locks/holders.tsx";
-import { Pager, Search } from "./paging.tsx";
+import { commandOf, Done, InterruptionWarnings } from "./locks/interruptions.tsx";
+import { fullPage, Pager, Search } from "./paging.tsx";
 import { Confirm, Empty, EquivalentCommands, Problem } from "./parts.tsx";
 import { currentUrl, linkTo } from "./routing.ts";
 import { count, failedWrite, span } from "./words.ts";
@@ -24,33 +31,31 @@ export function LeasesView() {
 function Leases({ id }: { readonly id: string }) {
   const { q: owner, after: cursor } = Object.fromEntries(currentUrl.value.parameters);
   const [revoking, setRevoking] = useState<Lease>();
-  const [outcome, setOutcome] = useState<{ readonly done?: string; readonly problem?: string }>({});
-  const received = usePolled(
+  const [done, setDone] = useState<readonly string[]>();
+  const received = useCurrent(
     async () =>
       id === ""
-        ? client.leases.list({ limit, ...(owner && { owner }), ...(cursor && { cursor }) })
+        ? fullPage(
+            (next) => client.leases.list({ ...(owner && { owner }), ...next }),
+            limit,
+            cursor,
+          )
         : pageOfOne(id),
-    `${outcome.done} ${cursor} ${owner}`,
+    `${done?.[0]} ${cursor} ${owner}`,
   );
   const page = received?.value;
-  const revoke = async ({ leaseId }: Lease) => {
-    const revoked = await client.leases.revoke(leaseId);
+  const close = (lines?: readonly string[]) => {
     setRevoking(undefined);
-    setOutcome(
-      revoked.ok ? { done: `Revoked ${leaseId}.` } : { problem: failedWrite(revoked.error) },
-    );
-    // The focused button is about to be removed, and the page is inert until the dialog is.
-    if (revoked.ok) setTimeout(() => document.getElementById("main")?.focus());
+    if (lines !== undefined) setDone(lines);
   };
   return (
     <section>
       <Head id={id} />
-      <div role="status">{outcome.done && <p class="notice">{outcome.done}</p>}</div>
-      <Problem text={outcome.problem} />
+      <Done lines={done} />
       {page === undefined && <Loading />}
       {page?.ok === false && <Problem text={`Cannot read the leases: ${page.error.detail}`} />}
       {page?.ok && page.value.items.length === 0 && (
-        <NoLeases id={id} isAll={!owner && !cursor && page.value.cursor === null} />
+        <NoLeases id={id} hasFilter={Boolean(owner)} isFirstPage={!cursor} />
       )}
       {received && page?.ok && page.value.items.length > 0 && (
         <LeaseTable
@@ -71,22 +76,65 @@ function Leases({ id }: { readonly id: string }) {
           { name: "SDK", text: "const page = await client.leases.list();" },
         ]}
       />
-      {revoking !== undefined && (
-        <Confirm
-          title={`Revoke the lease ${revoking.leaseId}?`}
-          action="Revoke"
-          onConfirm={() => revoke(revoking)}
-          onCancel={() => setRevoking(undefined)}
-        >
-          <p>
-            This deletes its keys, releases its locks and cancels its waits. It cannot be undone.
-          </p>
-          <Attached lease={revoking} max={10} />
-          <p>{revoking.owner ?? "Its holder"} may keep working until its next renewal fails.</p>
-        </Confirm>
-      )}
+      {revoking !== undefined && <RevokeDialog lease={revoking} onClose={close} />}
     </section>
   );
+}
+
+function RevokeDialog(props: {
+  readonly lease: Lease;
+  readonly onClose: (done?: readonly string[]) => void;
+}) {
+  const { lease, onClose } = props;
+  const { leaseId, owner } = lease;
+  const first = useResponse(() => previewRevoke(client, leaseId), leaseId);
+  const [later, setLater] = useState<typeof first>();
+  const [problem, setProblem] = useState<string>();
+  const shown = later ?? first;
+  const warningsOf = (preview: typeof first) =>
+    preview?.ok ? interruptionWarnings(preview.value.interruptions) : [];
+  const confirm = async () => {
+    setProblem(undefined);
+    // A revocation has no precondition, and the holder may have started something meanwhile.
+    const preview = await previewRevoke(client, leaseId);
+    const warned = warningsOf(shown);
+    if (warningsOf(preview).some((warning) => !warned.includes(warning))) {
+      setLater(preview);
+      return setProblem("Nothing was written: there is a new warning. Read it, and confirm again.");
+    }
+
+    const result = await revokeLease(client, leaseId, { preview, commandOf });
+    if (result.ok) onClose([`Revoked ${leaseId}.`, ...result.value.notices]);
+    else setProblem(failedWrite(result.error));
+  };
+  return (
+    <Confirm
+      title={`Revoke the lease ${leaseId}?`}
+      action="Revoke"
+      isDisabled={shown === undefined}
+      notes={<Problem text={problem} />}
+      onConfirm={confirm}
+      onCancel={() => onClose()}
+    >
+      <p>This deletes its keys, releases its locks and cancels its waits. It cannot be undone.</p>
+      <Attached lease={shown?.ok ? shown.value.lease : lease} max={10} />
+      {seesAllHoldings() || <p>It may also have keys and locks that you may not see.</p>}
+      <p>{owner ?? "Its holder"} may keep working until its next renewal fails.</p>
+      {shown?.ok === false ? (
+        <Problem text={`Cannot check what this interrupts: ${shown.error.detail}`} />
+      ) : (
+        <InterruptionWarnings of={shown?.value.interruptions} />
+      )}
+    </Confirm>
+  );
+}
+
+/** A node lists only the attachments for whose names the caller has some permission. */
+function seesAllHoldings(): boolean {
+  const { principal, grants } = granted();
+  const seesAll = (wanted: "config" | "lock") =>
+    grants.some((grant) => grant.kind === wanted && "prefix" in grant && grant.prefix === "");
+  return principal === null || (seesAll("config") && seesAll("lock"));
 }
 
 async function pageOfOne(id: string) {
@@ -114,13 +162,18 @@ function Head({ id }: { readonly id: string }) {
   );
 }
 
-function NoLeases({ id, isAll }: { readonly id: string; readonly isAll: boolean }) {
+function NoLeases(props: {
+  readonly id: string;
+  readonly hasFilter: boolean;
+  readonly isFirstPage: boolean;
+}) {
+  const { id, hasFilter, isFirstPage } = props;
+  const cannotRead = useDenial([{ kind: "lease", verb: "read" }]);
   if (id !== "") return <Empty>This lease has ended, or you may not see it.</Empty>;
-  return isAll ? (
-    <Empty command="keyhold lease grant --ttl 1m">No leases. Grant one:</Empty>
-  ) : (
-    <Empty>No leases on this page match.</Empty>
-  );
+  if (!isFirstPage) return <Empty>No leases are on this page.</Empty>;
+  if (cannotRead) return <Empty>You have no leases{hasFilter && " with this owner"}.</Empty>;
+  if (hasFilter) return <Empty>No lease has this owner.</Empty>;
+  return <Empty command="keyhold lease grant --ttl 1m">No leases. Grant one:</Empty>;
 }
 
 function LeaseTable(props: {
@@ -153,7 +206,7 @@ function LeaseTable(props: {
             hasPrincipals() && (({ principal }) => principal ?? <span class="soft">–</span>),
           Attached: (lease) =>
             lease.holdings.length === 0 ? (
-              <span class="soft">nothing</span>
+              <span class="soft">{seesAllHoldings() ? "nothing" : "nothing that you may see"}</span>
             ) : (
               <Attached lease={lease} max={attachedMax} />
             ),

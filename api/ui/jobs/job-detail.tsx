@@ -1,10 +1,10 @@
 import type { ComponentChildren } from "preact";
-import { useId, useRef, useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import type { Job, JobRequest, JobRunRecord } from "../../../openapi/client/index.ts";
 import { tickText } from "../../../src/base/tick-text.ts";
-import { runMs } from "../../../src/isomorphic/doctor/jobs.ts";
+import { runMs, runningOf } from "../../../src/isomorphic/doctor/jobs.ts";
 import { client } from "../cluster.ts";
-import { Elapsed, usePolled } from "../countdown.tsx";
+import { Elapsed, useCurrent } from "../countdown.tsx";
 import { Ago, Loading, ResultNotice } from "../design/labels.tsx";
 import { Action, Denial, useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
@@ -12,26 +12,36 @@ import { Detail, Table } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
 import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { linkTo } from "../routing.ts";
-import { count, moment, quoted, span } from "../words.ts";
-import { type Control, type ControlOutcome, JobDialog } from "./job-dialog.tsx";
-import { Health, isRetryable, Outcome, requestsOf, Schedule, Tick } from "./labels.tsx";
+import { count, quoted, span } from "../words.ts";
+import { type Control, JobDialog } from "./job-dialog.tsx";
+import {
+  Health,
+  HealthDetail,
+  isRetryable,
+  Outcome,
+  requestsOf,
+  Schedule,
+  Tick,
+  Time,
+} from "./labels.tsx";
 import { Pause } from "./pause.tsx";
 
 /** A job's health, waiting runs and last runs, with the controls of an operator. */
 export function JobDetail({ name }: { readonly name: string }) {
-  const [control, setControl] = useState<Control>();
-  const [outcome, setOutcome] = useState<ControlOutcome>({});
-  const read = usePolled(() => client.jobs.get(name), `${outcome.done}`)?.value;
-  // A failed read must not close the dialog in which an operator is typing.
-  const lastRead = useRef<Job>();
+  // The job keeps changing, and the dialog acts on the one that the operator saw.
+  const [dialog, setDialog] = useState<{ readonly control: Control; readonly job: Job }>();
+  const [outcome, setOutcome] = useState<{ readonly text: string }>();
+  const [writes, setWrites] = useState(0);
+  const read = useCurrent(() => client.jobs.get(name), `${writes}`)?.value;
   const job = read?.ok ? read.value : undefined;
-  lastRead.current = job ?? lastRead.current;
   const running = job && runningOf(job);
   const denial = useDenial([{ kind: "lock", verb: "break", name }]);
   const reasonId = useId();
-  const close = (result: ControlOutcome) => {
-    setControl(undefined);
-    setOutcome(result);
+  const close = (text?: string) => {
+    setDialog(undefined);
+    if (text === undefined) return;
+    setOutcome({ text });
+    setWrites(writes + 1);
   };
   const button: Button = (chosen, text, label) => (
     <Action
@@ -39,8 +49,8 @@ export function JobDetail({ name }: { readonly name: string }) {
       reasonId={reasonId}
       {...(label !== undefined && { label, isPlain: true })}
       onClick={() => {
-        setOutcome({});
-        setControl(chosen);
+        setOutcome(undefined);
+        setDialog(job && { control: chosen, job });
       }}
     >
       {text}
@@ -66,8 +76,7 @@ export function JobDetail({ name }: { readonly name: string }) {
           </div>
         )}
       </header>
-      {outcome.done && <ResultNotice result={outcome}>{outcome.done}</ResultNotice>}
-      <Problem text={outcome.problem} />
+      {outcome && <ResultNotice result={outcome}>{outcome.text}</ResultNotice>}
       {read === undefined && <Loading />}
       {read?.ok === false &&
         (read.error.code === "job_not_found" ? (
@@ -90,9 +99,7 @@ export function JobDetail({ name }: { readonly name: string }) {
           { name: "SDK", text: `const job = await client.jobs.get(${JSON.stringify(name)});` },
         ]}
       />
-      {lastRead.current && control && (
-        <JobDialog job={lastRead.current} control={control} onClose={close} />
-      )}
+      {dialog && <JobDialog {...dialog} onClose={close} />}
     </article>
   );
 }
@@ -100,16 +107,12 @@ export function JobDetail({ name }: { readonly name: string }) {
 /** Makes a button that opens the dialog of `control`. */
 type Button = (control: Control, text: string, label?: string) => ComponentChildren;
 
-function runningOf({ runs }: Job): JobRunRecord | undefined {
-  return runs.find(({ outcome }) => outcome === "running");
-}
-
 function Facts({ job }: { readonly job: Job }) {
-  const { name, healthDetail, schedule, missed, paused, succeededAt, legacyKey } = job;
+  const { name, schedule, missed, paused, succeededAt, legacyKey } = job;
   const facts = {
     Health: (
       <>
-        <Health job={job} /> {healthDetail !== null && <Text text={healthDetail} />}
+        <Health job={job} /> <HealthDetail job={job} />
       </>
     ),
     "Last success": succeededAt ? (
@@ -153,7 +156,7 @@ function Requests({ job, button }: { readonly job: Job; readonly button: Button 
   const stateOf = (request: JobRequest) => {
     const { waitMs, dueAt } = request;
     if (waitMs === null) return "the end of the pause";
-    if (waitMs > 0) return <time dateTime={dueAt}>{moment(dueAt)}</time>;
+    if (waitMs > 0) return <Time iso={dueAt} />;
     if (isRunning) return "the run in progress";
     return request === next ? "a scheduler" : "the runs above";
   };
@@ -240,6 +243,7 @@ function Runs({ job, button }: { readonly job: Job; readonly button: Button }) {
             Outcome: (run) => (
               <>
                 <Outcome run={run} />
+                {run.handedOver && <Detail>handed over in a shutdown</Detail>}
                 {run.error !== null && (
                   <pre>
                     <Text text={run.error} />

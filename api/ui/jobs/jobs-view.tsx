@@ -1,10 +1,11 @@
 import type { Job } from "../../../openapi/client/index.ts";
 import { base, client } from "../cluster.ts";
-import { usePolled } from "../countdown.tsx";
+import { useCurrent } from "../countdown.tsx";
 import { Ago, Loading } from "../design/labels.tsx";
+import { useDenial } from "../design/permitted.tsx";
 import { Detail, Table } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
-import { Pager, Search } from "../paging.tsx";
+import { fullPage, Pager, Search } from "../paging.tsx";
 import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { currentUrl, linkTo } from "../routing.ts";
 import { quoted } from "../words.ts";
@@ -21,23 +22,26 @@ export function JobsView() {
 
 function JobList() {
   const { q: prefix = "", after: cursor } = Object.fromEntries(currentUrl.value.parameters);
-  const page = usePolled(
-    () => client.jobs.list({ prefix, limit, ...(cursor && { cursor }) }),
+  const page = useCurrent(
+    () => fullPage((next) => client.jobs.list({ prefix, ...next }), limit, cursor),
     `${cursor} ${prefix}`,
   )?.value;
+  const isPartial = useDenial([{ kind: "lock", verb: "read", prefix }]) !== undefined;
   return (
     <section class="jobs">
       <h1>Jobs</h1>
       <p class="soft">
-        Scheduled jobs. Your hosts run them, and the cluster gives each tick to one host. Times are
-        in your browser's time zone.
+        Scheduled jobs. Your hosts run them, and the cluster gives each tick to one host.
+        {isPartial && " You see only the jobs whose locks you may read."}
       </p>
       <div class="toolbar">
         <Search label="Filter by prefix" />
       </div>
       {page === undefined && <Loading />}
       {page?.ok === false && <Problem text={`Cannot list the jobs: ${page.error.detail}`} />}
-      {page?.ok && page.value.items.length === 0 && <NoJobs isAll={prefix === "" && !cursor} />}
+      {page?.ok && page.value.items.length === 0 && (
+        <NoJobs isAll={prefix === "" && !cursor} isPartial={isPartial} />
+      )}
       {page?.ok && page.value.items.length > 0 && <JobTable jobs={page.value.items} />}
       <div class="toolbar">
         <Pager next={page?.ok ? page.value.cursor : null} />
@@ -60,7 +64,8 @@ function JobList() {
   );
 }
 
-function NoJobs({ isAll }: { readonly isAll: boolean }) {
+function NoJobs({ isAll, isPartial }: { readonly isAll: boolean; readonly isPartial: boolean }) {
+  if (isPartial) return <Empty>No jobs that you may read are on this page.</Empty>;
   return isAll ? (
     <Empty command="keyhold job run reports/nightly --cron '0 3 * * *' --retry-attempts 3 -- node report.js">
       No jobs. Schedule a command:

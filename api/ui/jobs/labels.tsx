@@ -52,10 +52,27 @@ export function Schedule({ job: { schedule } }: { readonly job: Job }) {
 }
 
 export function Tick({ tick }: { readonly tick: number }) {
-  if (!isTime(tick)) return <>{tick}</>;
+  return isTime(tick) ? <Time iso={tickText(tick)} /> : tick;
+}
+
+const zones = new Intl.DateTimeFormat("en-GB", { timeZoneName: "short" });
+
+/** In the browser's time zone. It names the zone, because a schedule and the CLI use others. */
+export function Time({ iso }: { readonly iso: string }) {
+  const zone = zones.formatToParts(new Date(iso)).find(({ type }) => type === "timeZoneName");
   return (
-    <time dateTime={tickText(tick)} title={tickText(tick)}>
-      {moment(tick)}
+    <time dateTime={iso} title={iso}>
+      {moment(iso)} {zone?.value}
     </time>
+  );
+}
+
+/** The node writes its times in UTC. They are shown as the page's other times are. */
+export function HealthDetail({ job: { healthDetail } }: { readonly job: Job }) {
+  const pieces = (healthDetail ?? "").split(/(\d{4}-\d\d-\d\dT[\d:.]+Z)/);
+  return (
+    <>
+      {pieces.map((piece, index) => (index % 2 === 0 ? piece : <Time iso={piece} key={index} />))}
+    </>
   );
 }

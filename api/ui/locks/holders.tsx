@@ -13,21 +13,23 @@ type Leased = { readonly leaseId: string };
 /** By lease id. Null if the lease has no principal, or is hidden from the caller. */
 export type Principals = ReadonlyMap<string, string | null>;
 
-let known: Principals = new Map();
+/** What one caller with one set of permissions has read. */
+let known: { readonly by: unknown; readonly principals: Principals } | undefined;
 
 /** Reads only the leases that the previous call did not. */
 export async function principalsOf(leased: readonly Leased[]): Promise<Principals> {
   const found = new Map<string, string | null>();
   if (!hasPrincipals()) return found;
+  const by = self.value;
   const read = async (leaseId: string) => {
-    const principal = known.get(leaseId);
+    const principal = known?.by === by ? known?.principals.get(leaseId) : undefined;
     if (principal !== undefined) return void found.set(leaseId, principal);
     const lease = await client.leases.get(leaseId);
     if (lease.ok || lease.error.code === "lease_not_found")
       found.set(leaseId, lease.ok ? (lease.value.principal ?? null) : null);
   };
   await Promise.all([...new Set(leased.map(({ leaseId }) => leaseId))].map(read));
-  known = found;
+  known = { by, principals: found };
   return found;
 }
 

@@ -1,10 +1,11 @@
 import type { ComponentChildren } from "preact";
 import type { Lock } from "../../../openapi/client/index.ts";
 import { base, client } from "../cluster.ts";
-import { usePolled } from "../countdown.tsx";
+import { useCurrent } from "../countdown.tsx";
 import { Badge, Loading } from "../design/labels.tsx";
+import { useDenial } from "../design/permitted.tsx";
 import { Table } from "../design/table.tsx";
-import { Pager, Search } from "../paging.tsx";
+import { fullPage, Pager, Search } from "../paging.tsx";
 import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { currentUrl, linkTo } from "../routing.ts";
 import { count, quoted } from "../words.ts";
@@ -32,27 +33,31 @@ export function LocksView() {
 
 function LockList() {
   const { q: prefix = "", after: cursor } = Object.fromEntries(currentUrl.value.parameters);
-  const received = usePolled(async () => {
-    const page = await client.locks.list({ prefix, limit, ...(cursor && { cursor }) });
+  const received = useCurrent(async () => {
+    const page = await fullPage((next) => client.locks.list({ prefix, ...next }), limit, cursor);
     const shown = page.ok
       ? page.value.items.flatMap(({ holders }) => holders.slice(0, holdersShown))
       : [];
     return { page, principals: await principalsOf(shown) };
   }, `${cursor} ${prefix}`);
   const page = received?.value.page;
+  const isPartial = useDenial([{ kind: "lock", verb: "read", prefix }]) !== undefined;
   return (
     <section>
       <h1>Locks</h1>
       <p class="soft">
         Locks that are held now. An election is a lock that its leader holds, and a group is a
         prefix with a lock for each member.
+        {isPartial && " You see only the locks that you may read."}
       </p>
       <div class="toolbar">
         <Search label="Filter by prefix" />
       </div>
       {page === undefined && <Loading />}
       {page?.ok === false && <Problem text={`Cannot list the locks: ${page.error.detail}`} />}
-      {page?.ok && page.value.items.length === 0 && <NoLocks prefix={prefix} />}
+      {page?.ok && page.value.items.length === 0 && (
+        <NoLocks prefix={prefix} isPartial={isPartial} isFirstPage={!cursor} />
+      )}
       {received && page?.ok && page.value.items.length > 0 && (
         <LockTable
           locks={page.value.items}
@@ -98,7 +103,15 @@ function PrefixTimeline(props: { readonly prefix: string; readonly locks: readon
   );
 }
 
-function NoLocks({ prefix }: { readonly prefix: string }) {
+function NoLocks(props: {
+  readonly prefix: string;
+  readonly isPartial: boolean;
+  readonly isFirstPage: boolean;
+}) {
+  const { prefix, isPartial, isFirstPage } = props;
+  if (!isFirstPage) return <Empty>No locks are on this page.</Empty>;
+  if (isPartial)
+    return <Empty>No lock that you may read is held{prefix && " under this prefix"}.</Empty>;
   return prefix === "" ? (
     <Empty command="keyhold lock run reports/nightly -- node report.js">
       No locks are held. Run a command under a lock:

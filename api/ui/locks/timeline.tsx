@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import type { Lock } from "../../../openapi/client/index.ts";
 import { Loading } from "../design/labels.tsx";
 import { Table } from "../design/table.tsx";
@@ -12,8 +13,6 @@ type Options = {
   /** The heading of the column that `labelOf` fills. */
   readonly head: string;
   readonly labelOf: (attempt: Attempt) => string;
-  /** Whether to summarize the contention. Default: true. */
-  readonly hasFigures?: boolean;
 };
 
 /**
@@ -21,16 +20,22 @@ type Options = {
  * the history.
  */
 export function Timeline(
-  props: Options & { readonly history: History; readonly locks: readonly Lock[] },
+  props: Options & {
+    readonly history: History;
+    readonly locks: readonly Lock[];
+    /** Whether to summarize the contention. Default: true. */
+    readonly hasFigures?: boolean;
+  },
 ) {
-  const { history, locks, ...options } = props;
+  const { history, locks, hasFigures = true, ...options } = props;
   const { attempts, from = 1, problem, lookBack } = history;
+  const earlierHolds = holdsBefore(from, locks);
+  const isWaiting = ({ hold, end }: Attempt) => hold === undefined && end === undefined;
+  const waiting = attempts?.filter(isWaiting) ?? [];
   const shown = attempts && [
-    ...holdsBefore(from, locks),
-    ...attempts.filter(({ hold, end }) => hold !== undefined || end !== undefined),
-    ...attempts
-      .filter(({ hold, end }) => hold === undefined && end === undefined)
-      .slice(0, waitersDrawnMax),
+    ...earlierHolds,
+    ...attempts.filter((attempt) => !isWaiting(attempt)),
+    ...waiting.slice(0, waitersDrawnMax),
   ];
   const ended = attempts?.filter(({ end }) => end !== undefined).reverse() ?? [];
   return (
@@ -39,7 +44,14 @@ export function Timeline(
       <Problem text={problem && `Cannot read the history: ${problem}`} />
       {shown === undefined && problem === undefined && <Loading />}
       {shown?.length === 0 && <p class="soft">No recent holds.</p>}
-      {shown !== undefined && shown.length > 0 && <Chart attempts={shown} {...options} />}
+      {shown !== undefined && shown.length > 0 && (
+        <Chart attempts={shown} {...options}>
+          {hasFigures && <Figures attempts={attempts ?? []} earlierHolds={earlierHolds} />}
+        </Chart>
+      )}
+      {waiting.length > waitersDrawnMax && (
+        <p class="soft note">The chart has only the first {waitersDrawnMax} waiters.</p>
+      )}
       {ended.length > 0 && (
         <div class="part">
           <h2>Recently ended</h2>
@@ -78,8 +90,8 @@ function holdsBefore(revision: number, locks: readonly Lock[]): readonly Attempt
 function Chart({
   attempts,
   labelOf,
-  hasFigures = true,
-}: Options & { readonly attempts: readonly Attempt[] }) {
+  children,
+}: Options & { readonly attempts: readonly Attempt[]; readonly children: ComponentChildren }) {
   const isOpen = attempts.some(({ end }) => end === undefined);
   const startMs = Math.min(...attempts.map(startOf));
   // An idle lock's chart ends with its last hold, which would otherwise shrink to nothing.
@@ -93,7 +105,7 @@ function Chart({
   });
   return (
     <div class="card timeline">
-      {hasFigures && <Figures attempts={attempts} nowMs={endMs} />}
+      {children}
       <div class="lanes">
         {lanesOf(attempts, labelOf).map((lane, index) => (
           <div class="lane" key={`${index} ${lane.label}`}>
@@ -148,19 +160,22 @@ function Chart({
   );
 }
 
-function Figures({
-  attempts,
-  nowMs,
-}: {
+/** Covers every attempt in the history. Whether `earlierHolds` had to wait is unknown. */
+function Figures(props: {
   readonly attempts: readonly Attempt[];
-  readonly nowMs: number;
+  readonly earlierHolds: readonly Attempt[];
 }) {
-  const longest = (msOf: typeof heldMs) =>
-    span(Math.max(...attempts.map((attempt) => msOf(attempt, nowMs) ?? 0)));
+  const { attempts, earlierHolds } = props;
+  const longest = (of: readonly Attempt[], msOf: typeof heldMs) => {
+    const known = of.flatMap((attempt) => msOf(attempt, Date.now()) ?? []);
+    return known.length === 0 ? "unknown" : span(Math.max(...known));
+  };
+  const waited = attempts.filter(({ ticket }) => ticket !== null);
   const figures = {
-    "Had to wait": `${attempts.filter(({ ticket }) => ticket !== null).length} of ${attempts.length}`,
-    "Longest wait": longest(waitedMs),
-    "Longest hold": longest(heldMs),
+    "Had to wait":
+      attempts.length === 0 ? "unknown" : `${count(waited.length)} of ${count(attempts.length)}`,
+    "Longest wait": longest(attempts, waitedMs),
+    "Longest hold": longest([...earlierHolds, ...attempts], heldMs),
   };
   return (
     <dl class="figures">

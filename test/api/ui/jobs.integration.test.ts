@@ -96,7 +96,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await begin(name, 1_767_582_000_000);
     const page = await site.open("admin", `jobs/${name}`);
     await button(page, "Cancel run").click();
-    await page.getByText("Later ticks and waiting runs still start").waitFor();
+    await page.getByText("Later ticks still start").waitFor();
     await checkLooks(page, "job-cancel");
     await button(page, "Keep run").click();
 
@@ -208,6 +208,115 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     });
   });
 
+  /** Holds the page's next such request, as a slow node does, until `release` is called. */
+  const delay = async (page, action: string) => {
+    const held = [];
+    await page.route(`**/${action}*`, (route) => void held.push(route), { times: 1 });
+    return {
+      arrival: () => expect.poll(() => held.length, { timeout: 10_000 }).toBe(1),
+      release: () => held[0].continue(),
+    };
+  };
+  const submit = (page, name: string) => button(page.getByRole("dialog"), name).click();
+  const seeInDialog = (page, text: string) => page.getByRole("dialog").getByText(text).waitFor();
+
+  test("Cancel run withdraws the waiting runs that it shows, and cannot be taken back once sent", async () => {
+    await begin("harmful", 1);
+    const page = await site.open("admin", "jobs/harmful");
+    await button(page, "Cancel run").click();
+    await send("POST", "harmful", "/trigger", {});
+    await submit(page, "Cancel run");
+    await seeInDialog(page, "Nothing was written: another run was requested meanwhile.");
+    await button(page, "Keep run").click();
+
+    await page.getByText("1 run waits").waitFor();
+    await button(page, "Cancel run").click();
+    await seeInDialog(page, "This also withdraws 1 waiting run.");
+    const slow = await delay(page, "cancel");
+    await submit(page, "Cancel run");
+    await slow.arrival();
+    await button(page, "Keep run").click({ force: true });
+    await page.keyboard.press("Escape");
+    expect(await page.getByRole("dialog").isVisible()).toBe(true);
+    await slow.release();
+    await page.getByText("Cancelled the run. Withdrew 1 waiting run.").waitFor();
+    const job = await send("GET", "harmful", "");
+    expect(job).toMatchObject({ requests: [], runs: [{ cancelled: true }] });
+  });
+
+  test("Withdraw leaves a run that has started, and admits to one that overtakes its request", async () => {
+    await run("eager", 1);
+    const page = await site.open("admin", "jobs/eager");
+    const openWithdraw = async () => {
+      const { tick } = await send("POST", "eager", "/trigger", {});
+      await button(page, `Withdraw tick ${new Date(tick).toISOString()}`).click();
+      return tick;
+    };
+    const { fence } = await begin("eager", await openWithdraw());
+    await submit(page, "Withdraw request");
+    await seeInDialog(page, "Nothing was written: this run has started meanwhile.");
+    const finished = await send("POST", "eager", "/finish", { fence, outcome: "succeeded" });
+    expect(finished).toMatchObject({ outcome: "succeeded" });
+    await submit(page, "Cancel");
+
+    const tick = await openWithdraw();
+    const slow = await delay(page, "cancel");
+    await submit(page, "Withdraw request");
+    await slow.arrival();
+    await begin("eager", tick);
+    await slow.release();
+    await page.getByText("had started meanwhile, so it was cancelled in progress").waitFor();
+  });
+
+  test("Trigger and Resume do not override a pause that a colleague has set meanwhile", async () => {
+    await run("shared", 1);
+    const carol = await site.api.principal([{ kind: "lock", verbs: ["break"], prefix: "" }], "cy");
+    const pauseAgain = async () => {
+      for (const action of ["resume", "pause"])
+        await sendAs(site.api.on, carol, {
+          method: "POST",
+          path: `/v1/jobs/shared/${action}`,
+          body: {},
+        });
+    };
+    const page = await site.open("admin", "jobs/shared");
+    for (const [opener, action] of [
+      ["Trigger", "Trigger run"],
+      ["Resume", "Resume job"],
+    ]) {
+      await button(page, opener).click();
+      await pauseAgain();
+      await submit(page, action);
+      await seeInDialog(page, "Nothing was written: cy has paused the job meanwhile.");
+      await submit(page, "Cancel");
+    }
+    expect(await send("GET", "shared", "")).toMatchObject({ paused: { by: "cy" }, requests: [] });
+
+    await page.reload();
+    await button(page, "Resume").click();
+    const slow = await delay(page, "resume");
+    await submit(page, "Resume job");
+    await slow.arrival();
+    await pauseAgain();
+    await slow.release();
+    await page.getByText("this ended a newer pause than the one shown").waitFor();
+  });
+
+  test("shows a job's times in one named zone, and no health once its node is gone", async () => {
+    await run("zoned", 1_767_578_400_000, "disk full");
+    const page = await site.open("admin", "jobs/zoned");
+    const browser = await page.context().newCDPSession(page);
+    await browser.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Tokyo" });
+    await page.reload();
+    await page.getByText("5 Jan 2026, 11:00:00 GMT+9").waitFor();
+    expect(await page.locator("dd").first().textContent()).toMatch(/started at .* GMT\+9 failed/);
+    await checkLooks(page, "job-zone");
+
+    await page.route("**/v1/**", (route) => route.abort());
+    await page.getByText("The node that served this page is unreachable").waitFor();
+    expect(await page.getByText("failing", { exact: true }).count()).toBe(0);
+  });
+
   test.each([
     ["its button", "[...dialog.querySelectorAll('button')].at(-2).click()"],
     // It does what Escape does, but within the script's own task.
@@ -239,6 +348,33 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await confirm(page, "Cancel run", "Cancel run");
     await page.getByText("Cancelled the run.").waitFor();
     expect((await send("GET", "stuck", "")).runs[0]).toMatchObject({ cancelled: true });
+  });
+
+  test("says which runs and rollouts a revocation interrupts, also one that began meanwhile", async () => {
+    await send("POST", "leased", "/start", { tick: 1, ttlMs: 600_000, rerun: true });
+    const admin = async (method: string, path: string, body?: unknown) =>
+      (await sendAs(site.api.on, site.api.admin, { method, path, body })).body;
+    const [{ leaseId }] = (await admin("GET", "/v1/locks/leased")).holders;
+    const page = await site.open("admin", `leases/${leaseId}`);
+    await button(page, `Revoke ${leaseId}`).click();
+    await seeInDialog(page, "This interrupts a run of the job leased");
+
+    await site.put("web/size", "1");
+    await fetch(`${site.api.on.url}/v1/config/web/up?lease=${leaseId}`, {
+      method: "PUT",
+      headers: { authorization: `Bearer ${site.api.admin}`, "content-type": "application/json" },
+      body: "true",
+    });
+    const plan = { value: 2, steps: [{ percent: 5 }], healthKey: "web/up" };
+    await admin("POST", "/v1/rollouts/web/size/start", plan);
+    await submit(page, "Revoke");
+    await seeInDialog(page, "This aborts the rollout of web/size, because its health key web/up");
+    expect(await site.get("web/up")).toBe("true");
+    await checkLooks(page, "lease-of-job");
+    await submit(page, "Revoke");
+    await page.getByText("This aborted the rollout of web/size").waitFor();
+    await page.getByText("the job leased, and tick 1 starts again").waitFor();
+    await checkLooks(page, "lease-revoked");
   });
 
   test("needs read permission on the lock to show a job, and break permission to change it", async () => {

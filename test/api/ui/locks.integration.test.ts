@@ -92,12 +92,12 @@ describe.skipIf(!hasBrowser)("the console", () => {
       await acquire(owner, "report", { owner: `${owner}-1`, limit: 2 });
     const worker = await open("orders", "locks/report");
     await expectRows(worker, "Holders", [
-      ["orders-1", "orders", any, any, time, time],
-      ["billing-1", "–", any, any, time, time],
+      ["orders-1", "orders", any, any, time, time, "Break"],
+      ["billing-1", "–", any, any, time, time, "Break"],
     ]);
     await worker.getByText("You need break permission on the lock report").waitFor();
     expect([
-      await button(worker, "Break").isDisabled(),
+      await worker.getByRole("button", { name: "Break" }).first().isDisabled(),
       await button(worker, "Request release").isDisabled(),
     ]).toEqual([true, true]);
 
@@ -105,10 +105,55 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(page, "Request release").click();
     await page.getByLabel("Reason, for the holders").fill(hostile);
     await page.keyboard.press("Enter");
-    await page.getByText("Requested the release.").waitFor();
+    await page.getByText("Requested the release").waitFor();
     const { holders } = await send("admin", "GET", "/v1/locks/report");
     expect(holders.map(({ releaseAsked }) => releaseAsked.reason)).toEqual([hostile, hostile]);
     await worker.getByText("release requested").nth(1).waitFor();
+
+    await checkLooks(page, "lock-shared");
+    await button(page, `Break the hold with fence ${holders[1].fence}`).click();
+    await page.getByLabel("To confirm").fill("report");
+    await button(page, "Break lock").click();
+    await page.getByText(`still held with fence ${holders[0].fence}.`).waitFor();
+    await expectRows(page, "Holders", [
+      [expect.stringContaining("orders-1"), any, any, any, time, time],
+    ]);
+  });
+
+  test("counts the waiters that the timeline does not draw", async () => {
+    await acquire("orders", "crowd", {});
+    for (let n = 0; n < 12; n++)
+      await acquire("orders", "crowd", { owner: `w${n}`, waitMs: ttlMs });
+    const page = await open("admin", "locks/crowd");
+    await page.getByText("12 of 13").waitFor();
+    await page.getByText("The chart has only the first 10 waiters.").waitFor();
+  });
+
+  test("does not call a list empty that the caller may not read, or that it has not read yet", async () => {
+    await acquire("orders", "hidden", {});
+    const token = await site.api.principal([{ kind: "lock", verbs: ["read"], prefix: "none/" }]);
+    const page = await site.openWith(token, "locks");
+    await page.getByText("No lock that you may read is held.").waitFor();
+    await link(page, "Jobs").click();
+    await page.getByText("No jobs that you may read").waitFor();
+
+    const admin = await open("admin", "locks?q=none/");
+    await admin.getByText("No held lock has this prefix.").waitFor();
+    const reading = admin.waitForRequest(/v1\/locks\?.*prefix=hid/);
+    await admin.route(/v1\/locks\?.*prefix=hid/, () => {});
+    await admin.getByLabel("Filter by prefix").fill("hid");
+    await reading;
+    expect(await admin.getByText("No held lock has this prefix.").count()).toBe(0);
+  });
+
+  test("finds an owner's lease beyond the rows that a node scans for one page", async () => {
+    const grant = (owner: string) => send("billing", "POST", "/v1/leases", { ttlMs, owner });
+    for (let round = 0; round < 11; round++)
+      await Promise.all(Array.from({ length: 100 }, () => grant("many")));
+    const { leaseId } = await grant("last");
+    expect((await send("admin", "GET", "/v1/leases?owner=last")).items).toEqual([]);
+    const page = await open("admin", "leases?q=last");
+    await link(page, leaseId).waitFor();
   });
 
   test("shows the locks of elections and groups", async () => {
