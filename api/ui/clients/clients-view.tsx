@@ -10,8 +10,9 @@ import {
   missingText,
 } from "../../../src/isomorphic/doctor/client-list.ts";
 import { base, client } from "../cluster.ts";
-import { usePolled } from "../countdown.tsx";
+import { useCurrent } from "../countdown.tsx";
 import { Ago, Badge, Loading } from "../design/labels.tsx";
+import { useDenial } from "../design/permitted.tsx";
 import { Detail, Table } from "../design/table.tsx";
 import { Text } from "../design/text.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
@@ -19,30 +20,34 @@ import { Pager, Search } from "../paging.tsx";
 import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { currentUrl, linkTo } from "../routing.ts";
 import { count, counted, quoted } from "../words.ts";
+import { isApplication } from "./applications.ts";
 
 const periodMs = 3_000;
 const rowsMax = 50;
 const keysMax = 5;
 const tones = { rejected: "bad", behind: "warn", current: "good" } as const;
 
-/** `#clients?q=PREFIX` filters by a prefix, and `#clients/KEY` by a key. */
+/** `#clients?q=PREFIX` filters by a prefix, `#clients/KEY` by a key, and `name=` searches. */
 export function ClientsView() {
   const { what: key, parameters } = currentUrl.value;
   const prefix = parameters.get("q") ?? "";
   const filter = key === "" ? (prefix === "" ? {} : { prefix }) : { key };
   const query = new URLSearchParams(Object.entries(filter)).toString();
   // The whole list, because the pages of the API are not ordered by urgency.
-  const read = async () => ({ query, list: await listClients(client, filter) });
-  const polled = usePolled(read, query, periodMs)?.value;
-  const list = polled?.query === query ? polled.list : undefined;
+  const list = useCurrent(() => listClients(client, filter), query, periodMs)?.value;
+  const readsKeys =
+    useDenial([{ verb: "read", ...(key === "" ? { prefix } : { name: key }) }]) === undefined;
   return (
     <section class="clients">
       <h1>Clients</h1>
       <p class="soft">
         The open connections of all nodes. A live config reports whether it has the latest values.
-        Other watchers are unknown, and programs that only poll REST are not listed.
+        Other watchers are unknown, and programs that only poll REST are not listed. Neither are
+        open consoles.
+        {!readsKeys && " You see only what concerns the keys that you may read."}
       </p>
       <div class="toolbar">
+        <Search label="Search by name, address or principal" parameter="name" />
         {key === "" ? (
           <Search label="Filter by watched prefix" />
         ) : (
@@ -71,11 +76,15 @@ export function ClientsView() {
 }
 
 function Listed({ list }: { readonly list: ClientList }) {
-  const { items, missing } = list;
+  const { missing } = list;
+  const search = (currentUrl.value.parameters.get("name") ?? "").trim().toLowerCase();
+  const isFound = ({ name, address, principal }: ConnectedClient) =>
+    [name ?? "", address, principal].some((text) => text?.toLowerCase().includes(search));
+  const items = list.items.filter(isApplication).filter(isFound);
   const start = Math.max(0, Number(currentUrl.value.parameters.get("after")) || 0);
   const end = start + rowsMax;
   const shown = items.slice(start, end);
-  const clients = distinctClients(list);
+  const clients = distinctClients({ ...list, items });
   const counts = clientStates.flatMap((state) => {
     const { length } = clients.filter((one) => one.state === state);
     return length === 0 ? [] : [`${count(length)} ${state}`];

@@ -1,20 +1,29 @@
 /** The first screen: what needs the caller, what changed, and a way into the keys. */
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { Job } from "../../../openapi/client/index.ts";
+import type { ConnectedClient, Job } from "../../../openapi/client/index.ts";
 import type { ChangeRecordSummary } from "../../../openapi/generated/types.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
+import {
+  clientName,
+  distinctClients,
+  listClients,
+  missingText,
+  rejectionsByKey,
+  someOf,
+} from "../../../src/isomorphic/doctor/client-list.ts";
 import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { type Feed, followFeed } from "../activity/feed.ts";
 import { byRevision, defaultFilter } from "../activity/filter.ts";
 import { Revisions } from "../activity/revisions.tsx";
 import { client } from "../cluster.ts";
-import { usePolled } from "../countdown.tsx";
+import { useCurrent } from "../countdown.tsx";
 import { useFollowed } from "../design/hooks.ts";
 import { Ago, Badge, Loading } from "../design/labels.tsx";
-import { granted, homeFolder, mayRead, viewDenial } from "../design/permitted.tsx";
+import { granted, homeFolder, mayRead, useDenial, viewDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { Text } from "../design/text.tsx";
+import { HealthDetail } from "../jobs/labels.tsx";
 import { PausedJobRow } from "../jobs/pause.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Empty, Problem } from "../parts.tsx";
@@ -23,6 +32,8 @@ import { count, counted } from "../words.ts";
 import { changeRequestsToReview, ownChangeRequests } from "./attention.ts";
 
 const periodMs = 5_000;
+/** Each list of clients queries every member. */
+const clientsPeriodMs = 10_000;
 const rowsMax = 4;
 const pagesMax = 5;
 const keysMax = 12;
@@ -65,7 +76,7 @@ function useListed<Item>(
     }
     return ok({ items, isPartial: cursor !== null });
   };
-  return usePolled(list, `${isAllowed} ${granted().principal}`, periodMs)?.value;
+  return useCurrent(list, `${isAllowed} ${granted().principal}`, periodMs)?.value;
 }
 
 function itemsOf<Item>(read: Read<Listed<Item>> | undefined): readonly Item[] {
@@ -88,6 +99,17 @@ function Attention() {
     client.config.list({ rolloutsOnly: true, ...next }),
   );
   const jobs = useListed(hasJobs, (next) => client.jobs.list({ limit: 100, ...next }));
+  const clients = useCurrent(
+    async () => (hasKeys ? listClients(client, { prefix: "" }) : undefined),
+    `${hasKeys} ${principal}`,
+    clientsPeriodMs,
+  )?.value;
+  const rejections = clients?.ok ? [...rejectionsByKey(distinctClients(clients.value))] : [];
+  const missing = clients?.ok ? clients.value.missing : [];
+  const isNarrowed = useDenial([
+    ...(hasKeys ? [{ verb: "read" } as const] : []),
+    ...(hasJobs ? [{ kind: "lock", verb: "read" } as const] : []),
+  ]);
   const reads = Object.entries({ "change requests": pending, decisions: decided, rollouts, jobs });
 
   const toReview = changeRequestsToReview(itemsOf(pending), caller);
@@ -99,6 +121,7 @@ function Attention() {
     hasReview && isClear(pending, toReview) && "No request waits for your review.",
     hasKeys && isClear(rollouts, itemsOf(rollouts)) && "No rollout is running.",
     hasJobs && isClear(jobs, failing) && "No job is failing.",
+    clients?.ok && missing.length + rejections.length === 0 && "No client rejects a value.",
   ].filter(Boolean);
   return (
     <div class="home-attention">
@@ -108,6 +131,14 @@ function Attention() {
           key={name}
         />
       ))}
+      {clients?.ok === false && (
+        <Problem text={`Cannot list the clients: ${clients.error.detail}`} />
+      )}
+      <Panel title="Rejected values" more={linkTo("clients")}>
+        {rejections.map(([key, by]) => (
+          <RejectionRow name={key} by={by} key={key ?? ""} />
+        ))}
+      </Panel>
       <Panel title="To review" more={linkTo("review")}>
         {toReview.map((request) => (
           <RequestRow request={request} isOwn={false} key={request.id} />
@@ -139,7 +170,12 @@ function Attention() {
           </li>
         ))}
       </Panel>
-      {reads.some(([, read]) => read === undefined) && <Loading />}
+      {(reads.some(([, read]) => read === undefined) || (hasKeys && !clients)) && <Loading />}
+      {missing.map((member) => (
+        <p class="soft" key={member.node}>
+          {missingText(member)}.
+        </p>
+      ))}
       {reads.map(
         ([name, read]) =>
           read?.ok &&
@@ -149,7 +185,12 @@ function Attention() {
             </p>
           ),
       )}
-      {allClear.length > 0 && <p class="all-clear">{allClear.join(" ")}</p>}
+      {allClear.length > 0 && (
+        <p class="all-clear">
+          {allClear.join(" ")}
+          {isNarrowed && " This covers only what you may read."}
+        </p>
+      )}
     </div>
   );
 }
@@ -221,7 +262,26 @@ function RequestRow(props: { readonly request: ChangeRecordSummary; readonly isO
   );
 }
 
-function JobRow({ job: { name, health, healthDetail, runs } }: { readonly job: Job }) {
+/** Without `name`, the clients that could name no key. */
+function RejectionRow(props: {
+  readonly name: string | undefined;
+  readonly by: readonly ConnectedClient[];
+}) {
+  const { name, by } = props;
+  return (
+    <li>
+      {name === undefined ? <span>The config as a whole</span> : <KeyLink name={name} />}
+      <span class="remark">
+        Rejected by {counted(by.length, "client")}: <Text text={someOf(by.map(clientName))} />
+      </span>
+    </li>
+  );
+}
+
+function JobRow({ job }: { readonly job: Job }) {
+  const { name, health, runs } = job;
+  // A cancelled run does not make a job fail.
+  const error = health === "failing" && !runs[0]?.cancelled && runs[0]?.error;
   return (
     <li>
       <span>
@@ -230,9 +290,7 @@ function JobRow({ job: { name, health, healthDetail, runs } }: { readonly job: J
         </a>
         <Badge tone="bad">{health}</Badge>
       </span>
-      <span class="remark">
-        <Text text={(health === "failing" && runs[0]?.error) || healthDetail || ""} />
-      </span>
+      <span class="remark">{error ? <Text text={error} /> : <HealthDetail job={job} />}</span>
     </li>
   );
 }
@@ -240,7 +298,7 @@ function JobRow({ job: { name, health, healthDetail, runs } }: { readonly job: J
 /** The top of the caller's own folder. It polls, so that the page holds only one watch. */
 function Keys() {
   const prefix = homeFolder();
-  const page = usePolled(
+  const page = useCurrent(
     () => client.config.list({ prefix, delimiter: "/", keysOnly: true, limit: 2 * keysMax }),
     prefix,
     periodMs,
@@ -250,6 +308,7 @@ function Keys() {
     ...prefixes.map((path) => ({ path, as: {} })),
     ...items.map(({ key }) => ({ path: key, as: key.endsWith("/") ? { as: "key" } : {} })),
   ].filter(({ path }) => !isReserved(path));
+  const readsAll = useDenial([{ verb: "read" }]) === undefined;
   const hasMore = rows.length > keysMax || (page?.ok && page.value.cursor !== null);
   return (
     <section class="panel home-keys" aria-label="Keys">
@@ -276,7 +335,8 @@ function Keys() {
       {page?.ok === false && <Problem text={`Cannot list the keys: ${page.error.detail}`} />}
       {page?.ok && rows.length === 0 && !hasMore && (
         <Empty>
-          There are no keys yet. <a href={linkTo("config", prefix)}>Create or import some.</a>
+          {readsAll ? "There are no keys yet." : "There are no keys that you may read."}{" "}
+          <a href={linkTo("config", prefix)}>Create or import some.</a>
         </Empty>
       )}
       <ul>

@@ -99,9 +99,14 @@ export function rejectionText(key: string | undefined, by: readonly ConnectedCli
   return `${subject} ${key ?? "the config as a whole"}: ${someOf(by.map(clientName))}`;
 }
 
-/** What the program sees in place of a rejected value. */
+/**
+ * What the program sees in place of a rejected value. Without a last valid one, a report does not
+ * say whether the program has a default, has an earlier layer's value, or has failed to start.
+ */
 export function fallbackText({ fallback }: ClientRejection): string {
-  return fallback === "last_valid" ? "keeps its last valid value" : "uses a default";
+  return fallback === "last_valid"
+    ? "keeps its last valid value"
+    : "lacks the value, and may have failed to start";
 }
 
 export const incompleteText = "rejects the config as a whole, or more keys than it lists";

@@ -30,7 +30,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await start(hostile, "shop/");
     await start("lenient", "shop/", { schema: undefined });
     const page = await site.open("ann", "config/shop/size");
-    await see(clientsIn(page), "2 clients have this value.");
+    await see(clientsIn(page), "2 clients have received this value.");
 
     const held = [];
     await page.route("**/v1/clients*", (route) => void held.push(route));
@@ -41,7 +41,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await Promise.allSettled(held.map((route) => route.continue()));
     await see(clientsIn(page), "1 client has rejected this value.");
     await see(clientsIn(page), `${hostile} keeps its last valid value`);
-    await see(clientsIn(page), "1 client has this value.");
+    await see(clientsIn(page), "1 client has received this value.");
     await checkLooks(page, "key-clients");
 
     await page.getByRole("link", { name: "See the clients" }).press("Enter");
@@ -50,7 +50,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     expect(await page.getByRole("columnheader", { name: "Principal" }).count()).toBe(0);
 
     const other = await site.open("reader", "config/shop/other");
-    await see(clientsIn(other), "2 clients have this value.");
+    await see(clientsIn(other), "2 clients have received this value.");
   });
 
   test("a rollout names the client that rejects it, also in the confirmation of its promotion", async () => {
@@ -62,13 +62,17 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await sendAs(site.api.on, site.api.admin, { method: "POST", path, body });
     const page = await site.open("ann", "rollouts/roll/");
     await see(clientsIn(page), "1 client has rejected this step of the rollout.");
-    await see(clientsIn(page), "1 client has this step of the rollout.");
+    await see(clientsIn(page), "1 client has received this step of the rollout.");
     const all = await site.open("ann", "clients/roll/size");
-    await see(rowsOf(all), "Keyhold console");
+    await see(all, "2 clients: 1 rejected, 1 current");
+    expect(await rowsOf(all).count()).toBe(2);
     await checkLooks(page, "rollout-clients");
     await button(page, "Promote").click();
     await see(clientsIn(page.getByRole("dialog")), "canary-1 keeps its last valid value");
-    await see(clientsIn(page.getByRole("dialog")), "1 client has this step of the rollout. Only");
+    await see(
+      clientsIn(page.getByRole("dialog")),
+      "1 client has received this step of the rollout. Only",
+    );
     await checkLooks(page, "promote-clients");
   });
 
@@ -81,6 +85,10 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await see(rowsOf(page).first(), hostile);
     await see(rowsOf(page).first(), "token first");
     await checkLooks(page, "clients");
+    await page.getByLabel("Search by name").fill("IMG src");
+    await see(page, "1 client: 1 rejected");
+    await page.getByLabel("Search by name").fill("");
+    await see(rowsOf(page), "billing-1");
     await page.getByLabel("Filter by watched prefix").fill("billing/");
     await see(page, "1 client: 1 current");
 
@@ -88,6 +96,28 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     const findings = page.getByRole("list", { name: "Findings" });
     await see(findings, `1 client rejects team/size: ${hostile}`);
     await see(findings, "keyhold history team/size --restore");
+
+    await page.getByRole("link", { name: "Overview" }).click();
+    const rejected = page.getByRole("region", { name: "Rejected values" });
+    await see(rejected, "team/size");
+    await see(rejected, `Rejected by 1 client: ${hostile}`);
+    await checkLooks(page, "overview-rejected");
+  });
+
+  test("a valid key's page does not blame it for a client that could not start", async () => {
+    await site.put("pair/good", "1");
+    const validate = (value) =>
+      typeof value.bad === "number" ? { value } : { issues: [{ message: "no", path: ["bad"] }] };
+    await site.put("pair/bad", '"two"');
+    await start("late", "pair/", {
+      schema: { "~standard": { version: 1, vendor: "test", validate } },
+    });
+    const page = await site.open("ann", "config/pair/good");
+    await see(clientsIn(page), "1 client may lack this value. The cause may be in another key.");
+    expect(await clientsIn(page).textContent()).not.toContain("rejected");
+    await checkLooks(page, "key-clients-affected");
+    await page.getByRole("link", { name: "late" }).click();
+    await see(rowsOf(page), "pair/bad: lacks the value, and may have failed to start");
   });
 
   test("a fleet's list starts with the rejection on the API's last page, and names a silent member", async () => {
@@ -103,7 +133,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     });
     await see(
       clientsIn(page),
-      "60 clients have this value. 1 client is behind. 1 client does not report. n2 did not respond",
+      "60 clients have received this value. 1 client is behind. 1 client does not report. n2 did not respond",
     );
 
     await page.getByRole("link", { name: "See the clients" }).click();

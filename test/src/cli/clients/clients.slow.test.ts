@@ -54,7 +54,7 @@ test("a rejected value fails the wait and doctor, until doctor's command has rol
     const { status, stdout, stderr } = await wait("shop/");
     expect(status).toBe(10);
     expect(stderr).toContain("2 clients reject shop/maxItems: web-1, web-2");
-    expect(stdout).toMatch(/web-1 .*keeps its last valid value.*\nweb-2 .*uses a default/);
+    expect(stdout).toMatch(/web-1 .*keeps its last valid value.*\nweb-2 .*lacks the value/);
   });
   expect((await keyhold("clients shop/ -o raw")).stdout).toBe("web-1\nweb-2\n");
   expect((await wait("other/")).status).toBe(0);
