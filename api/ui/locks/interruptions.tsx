@@ -21,7 +21,8 @@ export function InterruptionWarnings({ of }: { readonly of: Interruptions | unde
       ))}
       {of.runs.map(({ name }) => (
         <span key={name}>
-          To stop <Text text={name} />, <a href={linkTo("jobs", name)}>cancel the run</a> instead.
+          To stop the job <Text text={name} />, <a href={linkTo("jobs", name)}>cancel the run</a>{" "}
+          instead.
         </span>
       ))}
     </div>

@@ -26,7 +26,9 @@ export function AskDialog({ name, onClose }: Props) {
     const options = { ...(reason !== "" && { reason }), ...(by && { by }) };
     const asked = await client.locks.askForRelease(name, options);
     if (!asked.ok) return setProblem(failedWrite(asked.error));
-    onClose([`Requested the release of the hold with fence ${asked.value.fences.join(", ")}.`]);
+    const { fences } = asked.value;
+    const holds = fences.length === 1 ? "the hold with fence" : "the holds with fences";
+    onClose([`Requested the release of ${holds} ${fences.join(", ")}.`]);
   };
   return (
     <Confirm

@@ -133,6 +133,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await checkLooks(home, "home-paused");
 
     await confirm(page, "Resume", "Resume job");
+    await page.getByText("Resumed the job.").waitFor();
     await page.getByText("healthy", { exact: true }).waitFor();
     expect(await send("GET", name, "")).not.toHaveProperty("paused");
     const audit = await site.open("admin", "admin/audit?action=jobCancelled");
