@@ -5,6 +5,7 @@ import type {
   RecordedChange,
   RecordedVersion,
 } from "../../../openapi/client/index.ts";
+import { approvalEffect } from "../../../src/isomorphic/changes/rollouts.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import type { Change } from "../changes/changes.ts";
 import { KeyDiff } from "../changes/diff.tsx";
@@ -47,9 +48,24 @@ export function changesOf(request: ChangeRecord): readonly Change[] {
     }));
 }
 
+/** What the request does about a rollout, unless that deserves a warning. */
+function planText(request: ChangeRecord): string | undefined {
+  const { state, rollout, changes } = request;
+  if (state !== "pending") return rollout && rolloutText(rollout, "Proposed rollout:");
+  const effects = changes.flatMap(({ key }) => approvalEffect(request, key) ?? []);
+  const intended = effects.filter(isIntended).map(({ text }) => text);
+  if (rollout === undefined) return intended.join(" ") || undefined;
+  return rolloutText(rollout, intended[0] && `${intended[0]} New schedule:`);
+}
+
+function isIntended({ effect }: { readonly effect: string }): boolean {
+  return effect === "raises" || effect === "promotes";
+}
+
 /** The comment, the rollout and the diff. */
 export function Contents({ request }: { readonly request: ChangeRecord }) {
-  const { state, comment, rollout, changes } = request;
+  const { state, comment, changes } = request;
+  const plan = planText(request);
   return (
     <>
       {comment && (
@@ -57,9 +73,9 @@ export function Contents({ request }: { readonly request: ChangeRecord }) {
           <Text text={comment} />
         </p>
       )}
-      {rollout !== undefined && (
+      {plan !== undefined && (
         <p class="notice">
-          <Text text={rolloutText(rollout)} />
+          <Text text={plan} />
         </p>
       )}
       <div class="changes">
@@ -121,12 +137,15 @@ function Move(props: {
 export function Warnings(props: { readonly request: ChangeRecord; readonly isMerging?: boolean }) {
   const { request, isMerging } = props;
   const moved = request.changes.filter(({ movedTo }) => movedTo !== undefined && !isMerging);
+  const changes = changesOf(request);
+  const effects = changes.flatMap(({ key }) => approvalEffect(request, key) ?? []);
   return (
     <ChangeWarnings
-      changes={changesOf(request)}
+      changes={changes.map(withoutRollout)}
       keepsLeases={request.rollout !== undefined}
       verb="Approving"
       others={[
+        ...effects.filter((effect) => !isIntended(effect)).map(({ text }) => text),
         ...moved.map(
           ({ key }) => `${key} changed after this was proposed. Approving overwrites that change.`,
         ),
@@ -134,6 +153,13 @@ export function Warnings(props: { readonly request: ChangeRecord; readonly isMer
       ]}
     />
   );
+}
+
+/** `ChangeWarnings` would say that the change cancels it, but a request can also continue it. */
+function withoutRollout(change: Change): Change {
+  if (change.before === undefined) return change;
+  const { rollout: _, ...before } = change.before;
+  return { ...change, before };
 }
 
 /** How `latest` differs from what the reviewer was shown. */
@@ -171,7 +197,7 @@ export function NewsNotice({
             text={
               latest.rollout === undefined
                 ? "The rollout was removed. All clients would get the value at once."
-                : rolloutText(latest.rollout)
+                : (planText(latest) ?? "")
             }
           />
         </p>

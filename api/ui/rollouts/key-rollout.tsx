@@ -3,9 +3,10 @@ import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { ResultNotice } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { Action } from "../design/permitted.tsx";
-import { isRunning, useStartRoute } from "./running.tsx";
+import { isRunning, type Question, useStartRoute } from "./running.tsx";
 
 const RolloutCard = lazy(async () => (await import("./rollout-card.tsx")).RolloutCard);
+const RolloutDialog = lazy(async () => (await import("./rollout-dialog.tsx")).RolloutDialog);
 const StartForm = lazy(async () => (await import("./start-form.tsx")).StartForm);
 
 /** The rollout section of a key's page. */
@@ -17,6 +18,7 @@ export function KeyRollout(props: {
   const { item, isEditing, onWritten } = props;
   const name = item.key;
   const [isStarting, setStarting] = useState(false);
+  const [question, setQuestion] = useState<Question>();
   const [result, setResult] = useState<{ readonly text: string }>();
   const section = useRef<HTMLDivElement>(null);
   const { whyChangeRequest, ...route } = useStartRoute(name);
@@ -24,6 +26,7 @@ export function KeyRollout(props: {
   if (isEditing && !isStarting) return null;
   const finish = (text: string | undefined) => {
     setStarting(false);
+    setQuestion(undefined);
     setResult(text === undefined ? undefined : { text });
     // The button that opened the form is back after the next render.
     if (text === undefined) setTimeout(() => section.current?.querySelector("button")?.focus());
@@ -35,7 +38,7 @@ export function KeyRollout(props: {
       {isStarting ? (
         <StartForm name={name} isFixed onDone={finish} />
       ) : isRunning(item) ? (
-        <RolloutCard item={item} showsKey={false} onEnded={finish} />
+        <RolloutCard item={item} showsKey={false} onAsk={setQuestion} />
       ) : (
         <section aria-label="Rollout">
           <h2>Rollout</h2>
@@ -48,6 +51,14 @@ export function KeyRollout(props: {
             )}
           </div>
         </section>
+      )}
+      {question !== undefined && (
+        <RolloutDialog
+          question={question}
+          latest={isRunning(item) ? item : undefined}
+          onDone={finish}
+          onCancel={() => setQuestion(undefined)}
+        />
       )}
     </div>
   );

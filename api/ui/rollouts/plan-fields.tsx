@@ -1,6 +1,6 @@
 // The fields for the steps and the labels of a new rollout.
-import type { RolloutStep } from "../../../openapi/client/index.ts";
-import { units } from "./steps.tsx";
+import type { Rollout, RolloutStep } from "../../../openapi/client/index.ts";
+import { units } from "../changes/rollout-text.ts";
 
 export type StepInput = {
   readonly id: number;
@@ -19,10 +19,26 @@ const stepsMax = 16;
 const stepMsMax = 30 * units.days;
 const labelsMax = 8;
 
-export const initialSteps: readonly StepInput[] = [
+const defaultSteps: readonly StepInput[] = [
   { id: 0, percent: "10", amount: "30", unit: "minutes" },
   { id: 1, percent: "50", amount: "", unit: "minutes" },
 ];
+
+/** The current and the later steps of `running`, so that no client loses its value. */
+export function initialSteps(running: Rollout | undefined): readonly StepInput[] {
+  if (running === undefined) return defaultSteps;
+  return running.steps.slice(running.step).map(({ percent, forMs }, id) => {
+    const names = Object.keys(units) as Unit[];
+    const unit =
+      names.findLast((name) => (forMs ?? units.minutes) % units[name] === 0) ?? "seconds";
+    const amount = forMs === undefined ? "" : String(Math.ceil(forMs / units[unit]));
+    return { id, percent: String(percent), amount, unit };
+  });
+}
+
+export function initialLabels(running: Rollout | undefined): readonly LabelInput[] {
+  return Object.entries(running?.labels ?? {}).map(([name, value], id) => ({ id, name, value }));
+}
 
 export function stepOf({ percent, amount, unit }: StepInput): RolloutStep {
   return {
@@ -82,7 +98,7 @@ export function StepFields(props: Rows<StepInput>) {
         </button>
         <span class="soft denial">
           {rows.at(-1)?.amount === ""
-            ? "The last step has no duration, so it lasts until you promote or abort."
+            ? "The last step has no duration, so it lasts until you raise, promote or abort."
             : "After the last step, the new value is promoted. Clear its duration to decide yourself."}
         </span>
       </div>

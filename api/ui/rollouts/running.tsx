@@ -3,10 +3,14 @@ import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { rolloutEnding } from "../activity/summary.ts";
 import { type Route, useRoute } from "../changes/protection.tsx";
 import { client, watch } from "../cluster.ts";
+import { useDenial } from "../design/permitted.tsx";
 import { watchProblem } from "../foreground.ts";
 
 /** The current version of a key that has a rollout. */
 export type Running = ConfigItem & { readonly rollout: Rollout };
+
+/** What the user is asked to confirm, and the rollout as it was shown then. */
+export type Question = { readonly action: "Raise" | "Promote" | "Abort"; readonly item: Running };
 
 export type Rollouts = {
   /** In key order. */
@@ -79,4 +83,17 @@ export function useStartRoute(key: string): Route {
   const route = useRoute([{ key, after: { value: null, contentType: "application/json" } }]);
   const denial = "Schemas, policies and staged changes cannot have a rollout.";
   return isReserved(key) ? { ...route, denial } : route;
+}
+
+/** The approval or the override that started a rollout covers its promotion in the last step. */
+export function isCovered({ rollout, review, override }: Running): boolean {
+  return rollout.step === rollout.steps.length - 1 && (review ?? override) !== undefined;
+}
+
+/** How the caller can change a rollout. `isFree`: a writer needs no approval for this change. */
+export function useRolloutRoute(item: Running, { isFree }: { readonly isFree: boolean }): Route {
+  const { key, rollout } = item;
+  const mayWrite = useDenial([{ verb: "write", name: key }]) === undefined;
+  const after = { value: rollout.value, contentType: "application/json" };
+  return useRoute(isFree && mayWrite ? [] : [{ key, after }]);
 }

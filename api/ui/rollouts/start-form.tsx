@@ -8,8 +8,8 @@ import { CommentField } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
 import { Busy, Loading, useBusy } from "../design/labels.tsx";
-import { useDenial } from "../design/permitted.tsx";
-import { Masked } from "../design/sensitive.tsx";
+import { mayRead, useDenial } from "../design/permitted.tsx";
+import { isMasked, Masked } from "../design/sensitive.tsx";
 import { Text } from "../design/text.tsx";
 import { notations } from "../editor/editor.tsx";
 import { bodyOf, converted, type Input, inputOf, type Notation } from "../editor/input.ts";
@@ -17,12 +17,15 @@ import { useViolation } from "../editor/use-violation.ts";
 import { ValueField } from "../editor/value-field.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Problem } from "../parts.tsx";
-import { useUnsaved } from "../routing.ts";
-import { initialSteps, LabelFields, type LabelInput, StepFields, stepOf } from "./plan-fields.tsx";
+import { confirmDiscard, useUnsaved } from "../routing.ts";
+import { initialLabels, initialSteps, LabelFields, StepFields, stepOf } from "./plan-fields.tsx";
 import { useStartRoute } from "./running.tsx";
 
 /** Receives a sentence that says what was done, or undefined if the user cancelled. */
 type Done = (text: string | undefined) => void;
+
+/** Runs something that discards the plan, once that loses nothing without a question. */
+type Guard = (discard: () => void) => void;
 
 /**
  * Starts a rollout of `name`. Unless `isFixed`, the user chooses the key, and `name` is the initial
@@ -40,10 +43,11 @@ export function StartForm(props: {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
   const found = useResponse(() => lookUp(name), `${reloads} ${name}`);
-  // The plan stays on screen while its key is read again after a conflict.
+  // The plan stays on screen while its key is read again after a conflict, even if that fails.
   const latest = useRef<ConfigEntry>();
-  if (found !== undefined || latest.current?.key !== name) latest.current = found?.entry;
+  if (found?.entry !== undefined || latest.current?.key !== name) latest.current = found?.entry;
   const entry = latest.current;
+  const guard = useRef<Guard>();
   if (isFixed && entry === undefined && found === undefined) return <Loading />;
   return (
     <section class="card rollout-start" aria-label="Start a rollout">
@@ -58,7 +62,17 @@ export function StartForm(props: {
             autocomplete="off"
             spellcheck={false}
             value={name}
-            onInput={(event) => setName(event.currentTarget.value)}
+            onInput={({ currentTarget }) => {
+              const typed = currentTarget.value;
+              let isAccepted = false;
+              const accept = () => {
+                isAccepted = true;
+                setName(typed);
+              };
+              if (entry === undefined) accept();
+              else guard.current?.(accept);
+              if (!isAccepted) currentTarget.value = name;
+            }}
           />
         </label>
       )}
@@ -79,6 +93,8 @@ export function StartForm(props: {
       ) : (
         <Plan
           entry={entry}
+          readProblem={found?.problem}
+          guard={guard}
           takesFocus={isFixed}
           onStale={() => setReloads(reloads + 1)}
           onDone={onDone}
@@ -100,7 +116,12 @@ async function lookUp(name: string): Promise<Found> {
   if (!page.ok) return { suggestions: [], problem: `Cannot find the key: ${page.error.detail}` };
   const suggestions = page.value.items.map(({ key }) => key);
   if (suggestions.length === 0 && name !== "")
-    return { suggestions, problem: "There is no such key. Create it first." };
+    return {
+      suggestions,
+      problem: mayRead("config", name)
+        ? "There is no such key. Create it first."
+        : `You need read permission on ${name}.`,
+    };
   if (suggestions[0] !== name) return { suggestions };
   const read = await client.config.get(name);
   return read.ok
@@ -110,31 +131,51 @@ async function lookUp(name: string): Promise<Found> {
 
 function Plan(props: {
   readonly entry: ConfigEntry;
+  /** Why `entry` could not be read again. */
+  readonly readProblem: string | undefined;
+  /** Receives the plan's guard. */
+  readonly guard: { current: Guard | undefined };
   readonly takesFocus: boolean;
   readonly onStale: () => void;
   readonly onDone: Done;
 }) {
-  const { entry, takesFocus, onStale, onDone } = props;
-  const { key, contentType, modRevision: revision } = entry;
-  const [input, setInput] = useState(() => initialInput(entry));
+  const { entry, readProblem, takesFocus, onStale, onDone } = props;
+  const { key, contentType, modRevision: revision, rollout: running } = entry;
+  // The field of a sensitive key starts empty, so that it can be shown.
+  const [isOwn] = useState(() => isMasked(key));
+  const [initial] = useState(() => ({
+    input: initialInput(entry, { isEmpty: isOwn }),
+    steps: initialSteps(running),
+    labels: initialLabels(running),
+    healthKey: running?.healthKey ?? "",
+  }));
+  const [input, setInput] = useState(initial.input);
   const [conversions, setConversions] = useState(0);
-  const [steps, setSteps] = useState(initialSteps);
-  const [labels, setLabels] = useState<readonly LabelInput[]>([]);
-  const [healthKey, setHealthKey] = useState("");
+  const [steps, setSteps] = useState(initial.steps);
+  const [labels, setLabels] = useState(initial.labels);
+  const [healthKey, setHealthKey] = useState(initial.healthKey);
   const [comment, setComment] = useState("");
   const [problem, setProblem] = useState<string>();
   const [isBusy, run] = useBusy();
-  const [initialText] = useState(input.text);
-  useUnsaved(
-    input.text !== initialText ||
-      steps !== initialSteps ||
-      labels.length > 0 ||
-      healthKey !== "" ||
-      comment !== "",
-  );
+  const isEdited =
+    input.text !== initial.input.text ||
+    steps !== initial.steps ||
+    labels !== initial.labels ||
+    healthKey !== initial.healthKey ||
+    comment !== "";
+  useUnsaved(isEdited);
+  const guard: Guard = (discard) => {
+    if (!isBusy) confirmDiscard(isEdited, discard);
+  };
+  props.guard.current = guard;
+  const isBlank = isOwn && input.text === "";
   const body = useMemo(() => bodyOf(input), [input]);
-  const violation = useViolation(key, body.ok ? body.value.text : undefined, "application/json");
-  const error = body.ok ? violation : body.error;
+  const violation = useViolation(
+    key,
+    body.ok && !isBlank ? body.value.text : undefined,
+    "application/json",
+  );
+  const error = isBlank ? undefined : body.ok ? violation : body.error;
   const { denial, whyChangeRequest, failed, override, overrideField } = useStartRoute(key);
   const healthDenial = useDenial(healthKey === "" ? [] : [{ verb: "read", name: healthKey }]);
 
@@ -175,7 +216,7 @@ function Plan(props: {
   };
 
   const cancel = (
-    <button type="button" onClick={() => onDone(undefined)}>
+    <button type="button" aria-disabled={isBusy} onClick={() => guard(() => onDone(undefined))}>
       Cancel
     </button>
   );
@@ -201,20 +242,21 @@ function Plan(props: {
         run(start);
       }}
     >
-      <Masked name={key}>
-        {" "}
-        <div class="rollout-values">
-          <fieldset>
-            <legend>Old value</legend>
-            <div class="field">
-              Value ({contentType})
+      <div class="rollout-values">
+        <fieldset>
+          <legend>Old value</legend>
+          <div class="field">
+            Value ({contentType})
+            <Masked name={key}>
               <pre class="value">
                 <Text text={textOf(entry)} />
               </pre>
-            </div>
-          </fieldset>
-          <fieldset>
-            <legend>New value</legend>
+            </Masked>
+          </div>
+        </fieldset>
+        <fieldset>
+          <legend>New value</legend>
+          <Masked name={key} isOwn={isOwn}>
             <ValueField
               input={input}
               contentType="application/json"
@@ -223,7 +265,9 @@ function Plan(props: {
               key={conversions}
             />
             <p class={error === undefined ? "violation warn" : "violation"} role="status">
-              {error ?? (body.ok && body.value.warning)}
+              {isBlank
+                ? "Enter the new value. The key is sensitive, so its value is not filled in."
+                : (error ?? (body.ok && body.value.warning))}
             </p>
             <label class="field">
               Type
@@ -241,17 +285,22 @@ function Plan(props: {
                 ))}
               </select>
             </label>
-          </fieldset>
-        </div>
-      </Masked>
+          </Masked>
+        </fieldset>
+      </div>
       {!isJson(contentType) && (
         <p class="notice caution">
           A rollout's value is JSON. Promotion changes this key's content type from {contentType} to
           JSON.
         </p>
       )}
-      {entry.rollout !== undefined && (
-        <p class="notice caution">This replaces the rollout that is in progress.</p>
+      {running !== undefined && (
+        <p class="notice caution">
+          This replaces the rollout that is in progress, which is at {running.percent}% of clients.{" "}
+          {Number(steps[0]?.percent) < running.percent
+            ? "The first step is lower, so some clients go back to the old value."
+            : "To reach more clients and change nothing else, use Raise."}
+        </p>
       )}
       <LeaseWarnings keys={[entry]} />
       <StepFields rows={steps} onChange={setSteps} />
@@ -267,13 +316,15 @@ function Plan(props: {
       </label>
       <CommentField keys={[key]} value={comment} onInput={setComment} />
       {overrideField}
-      <Problem text={problem} />
+      <Problem text={problem && [problem, readProblem].filter(Boolean).join(" ")} />
       <div class="actions">
         <button
           type="submit"
           class={override ? "danger" : "primary"}
-          disabled={!body.ok || (denial ?? healthDenial) !== undefined}
+          disabled={!body.ok || isBlank || (denial ?? healthDenial) !== undefined}
           aria-disabled={isBusy}
+          // After a conflict, the second click would accept a version that the user has not seen.
+          onClick={(event) => event.detail > 1 && event.preventDefault()}
         >
           {override
             ? "Override and start"
@@ -289,7 +340,10 @@ function Plan(props: {
   );
 }
 
-function initialInput(entry: ConfigEntry): Input {
-  if (entry.value instanceof Uint8Array) return { text: "", notation: "string" };
-  return inputOf(jsonAsWritten.stringify(entry.value), true);
+/** Over a rollout in progress, the key's own value would take the new one from every client. */
+function initialInput(entry: ConfigEntry, { isEmpty }: { readonly isEmpty: boolean }): Input {
+  const { value } = entry.rollout ?? entry;
+  if (value instanceof Uint8Array) return { text: "", notation: "string" };
+  const input = inputOf(jsonAsWritten.stringify(value), true);
+  return isEmpty ? { ...input, text: "" } : input;
 }

@@ -1,21 +1,6 @@
+import { durationText } from "../changes/rollout-text.ts";
 import { Remaining } from "../countdown.tsx";
 import type { Running } from "./running.tsx";
-
-export const units = {
-  seconds: 1_000,
-  minutes: 60_000,
-  hours: 3_600_000,
-  days: 86_400_000,
-} as const;
-
-/** `20 minutes`, in the largest unit that divides it. */
-function durationText(ms: number): string {
-  const [unit, unitMs] = Object.entries(units).findLast(([, size]) => ms % size === 0) ?? [
-    "seconds",
-    1_000,
-  ];
-  return ms === unitMs ? `1 ${unit.slice(0, -1)}` : `${ms / unitMs} ${unit}`;
-}
 
 /** The steps of a rollout from left to right, ending with its promotion. */
 export function Steps({ item: { rollout } }: { readonly item: Running }) {
@@ -50,7 +35,7 @@ export function Steps({ item: { rollout } }: { readonly item: Running }) {
 export function NextStep({ item: { rollout, updatedAt } }: { readonly item: Running }) {
   const { forMs } = rollout.steps[rollout.step] ?? {};
   if (forMs === undefined)
-    return <>None. The rollout stays at {rollout.percent}% until it is promoted or aborted.</>;
+    return <>None. The rollout stays at {rollout.percent}% until someone changes it.</>;
   const next = rollout.steps[rollout.step + 1];
   // The browser's clock may be behind the leader's.
   const remainingMs = Math.min(forMs, Date.parse(updatedAt) + forMs - Date.now());

@@ -23,6 +23,21 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
   const start = (key: string, plan: object) =>
     send("POST", `/v1/rollouts/${key}/start`, { steps: [{ percent: 5 }], ...plan });
 
+  /** Holds the page's requests to `path` before the node gets them, until `release` is called. */
+  const hold = async (page, path: RegExp) => {
+    let release = () => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    await page.route(path, (route) => released.then(() => route.continue()));
+    return release;
+  };
+  const timed = [
+    { percent: 5, forMs: 3_600_000 },
+    { percent: 20, forMs: 7_200_000 },
+    { percent: 50 },
+  ];
+
   test("starts a rollout by keyboard, shows its plan, and promotes it only after a confirmation", async () => {
     const [key, healthKey] = [`shop/${hostile}`, `health/${hostile}`];
     await site.put(key, '"classic"');
@@ -118,9 +133,10 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await start("live/replaced", { value: "second" });
     await replaced.getByText('"second"').waitFor();
     await button(page.getByRole("dialog"), "Abort").click();
-    await replaced.getByText("the rollout changed in the meantime").waitFor();
+    await page.getByRole("dialog").getByText("the rollout changed in the meantime").waitFor();
     expect((await read("live/replaced")).rollout).toMatchObject({ value: "second" });
-    await button(replaced, "Abort").click();
+    await button(page, "Review the current rollout").click();
+    await page.getByRole("dialog").getByText('"second"').waitFor();
     await button(page.getByRole("dialog"), "Abort").click();
     await page.getByText("No rollouts are in progress").waitFor();
     expect(await site.get("live/replaced")).toBe("true");
@@ -160,7 +176,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await start("prod/flag", { value: true });
     const reader = await site.open("reader", "rollouts/prod/");
     await reader.getByText("You need write permission on prod/flag").waitFor();
-    for (const name of ["Start a rollout", "Promote", "Abort"])
+    for (const name of ["Start a rollout", "Raise", "Promote", "Abort"])
       expect(await button(reader, name).isDisabled(), name).toBe(true);
 
     await reader.getByRole("link", { name: "prod/flag" }).click();
@@ -177,5 +193,167 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await button(ann.getByRole("dialog"), "Abort").click();
     await button(ann, "Propose a rollout").waitFor();
     expect(await read("prod/flag")).not.toHaveProperty("rollout");
+  });
+
+  test("raises a rollout to its next step or to a percentage, and only the one that was shown", async () => {
+    await site.put("raise/flag", '"old"');
+    await site.put("raise/health", "true");
+    const kept = { value: "new", labels: { ring: "canary" }, healthKey: "raise/health" };
+    await start("raise/flag", { ...kept, steps: timed });
+    const [ann, bob] = [
+      await site.open("ann", "config/raise/flag"),
+      await site.open("bob", "rollouts/raise/"),
+    ];
+    const dialog = ann.getByRole("dialog");
+    await button(ann, "Raise").click();
+    await dialog
+      .getByText("New schedule: 20% for 2 hours, then 50% until it is promoted.")
+      .waitFor();
+    await dialog.getByLabel("Percent of clients").fill("5");
+    await dialog.getByText("is at 5%, so 5% would not raise it").waitFor();
+    expect(await button(dialog, "Raise").isDisabled()).toBe(true);
+    await dialog.getByLabel("Percent of clients").fill("30");
+    await dialog.getByLabel("Comment").fill("looks fine");
+    await checkLooks(ann, "rollout-raise");
+    await ann.keyboard.press("Escape");
+    await button(ann, "Keep editing").click();
+
+    await button(bob, "Raise").click();
+    await button(bob.getByRole("dialog"), "Raise").click();
+    await bob.getByText("Raised the rollout of raise/flag to 20%.").waitFor();
+    await button(dialog, "Raise").click();
+    await dialog.getByText("the rollout changed in the meantime").waitFor();
+    await button(dialog, "Review the current rollout").waitFor();
+    await checkLooks(ann, "rollout-raise-stale");
+    await button(dialog, "Review the current rollout").click();
+    await dialog.getByLabel("Percent of clients (now 20%)").press("Enter");
+    await focused(ann).getByText("Raised the rollout of raise/flag to 30%.").waitFor();
+    expect(await read("raise/flag")).toMatchObject({
+      value: "old",
+      comment: "looks fine",
+      rollout: { ...kept, percent: 30 },
+    });
+    await cardOf(bob, "raise/flag").getByText("Started or last raised by ann").waitFor();
+    await checkLooks(bob, "rollout-raised");
+  });
+
+  test.each(["rollouts/slow/", "config/slow/flag"])(
+    "on %s, a dialog outlasts Escape and the end of its rollout, and shows its outcome",
+    async (hash) => {
+      await site.put("slow/flag", "1");
+      await start("slow/flag", { value: 2 });
+      const page = await site.open("ann", hash);
+      const release = await hold(page, /\/promote/);
+      const dialog = page.getByRole("dialog");
+      await button(page, "Promote").click();
+      await button(dialog, "Promote").click();
+      await dialog.getByRole("button", { name: "Cancel", disabled: true }).waitFor();
+      await page.keyboard.press("Escape");
+      await send("POST", "/v1/rollouts/slow/flag/abort", {});
+      await page.locator(".card.rollout").waitFor({ state: "detached" });
+      release();
+      await dialog.getByText("Nothing was written").waitFor();
+      await dialog.getByText("The rollout has ended.").waitFor();
+      expect(await site.get("slow/flag")).toBe("1");
+    },
+  );
+
+  test("a proposed raise or promotion says what its approval does", async () => {
+    await site.put("two/flag", "1");
+    await start("two/flag", { value: 2, steps: timed, labels: { ring: "canary" } });
+    await site.put("_policies/two/", '{"approvalRequired":true}');
+    const ann = await site.open("ann", "rollouts/two/");
+    const bob = await site.open("bob", "config/two/flag");
+    const decide = async (action: string, effect: string) => {
+      await button(ann, action).click();
+      await button(ann.getByRole("dialog"), "Propose").click();
+      await button(bob, "Approve").click();
+      await bob.getByRole("dialog").getByText(effect).waitFor();
+      await checkLooks(bob, `rollout-approve-${action}`);
+      expect(await bob.getByText("cancels the rollout").count()).toBe(0);
+      await button(bob.getByRole("dialog"), "Approve").click();
+      await button(bob, "Approve").first().waitFor({ state: "detached" });
+    };
+    await decide("Raise", "Approving raises the rollout of two/flag from 5% to 20% of clients");
+    await cardOf(ann, "two/flag").getByText("New value: 20% of clients").waitFor();
+    expect((await read("two/flag")).rollout).toMatchObject({
+      steps: timed.slice(1),
+      labels: { ring: "canary" },
+    });
+
+    const admin = await site.open("admin", "rollouts/two/");
+    await button(admin, "Raise").click();
+    await admin.getByLabel("Percent of clients").fill("25");
+    await admin.getByLabel("Emergency override").check();
+    await admin.getByLabel("Reason").fill("INC-7");
+    await checkLooks(admin, "rollout-raise-override");
+    await button(admin, "Override and raise").click();
+    await cardOf(ann, "two/flag").getByText("New value: 25% of clients").waitFor();
+
+    await decide("Promote", "Approving promotes the rollout of two/flag");
+    expect(await site.get("two/flag")).toBe("2");
+  });
+
+  test("starting over a rollout begins with that rollout, and loses no input without a question", async () => {
+    await site.put("again/flag", '"old"');
+    await site.put("again/health", "true");
+    const kept = { value: "new", labels: { ring: "canary" }, healthKey: "again/health" };
+    await start("again/flag", { ...kept, steps: timed });
+    await send("POST", "/v1/rollouts/again/flag/raise", {});
+    const page = await site.open("ann", "rollouts/again/flag");
+    await button(page, "Start a rollout").click();
+    const value = page.getByRole("textbox", { name: /^Value/ });
+    expect(await value.inputValue()).toBe("new");
+
+    await value.fill("old");
+    await button(page, "Start rollout").click();
+    await page.getByText("the one that the key already has").waitFor();
+    await value.fill("new");
+    await page.getByLabel("Percent of clients in step 1").fill("60");
+    await button(page, "Start rollout").click();
+    await page.getByText("Step 2 has a lower percentage than step 1").waitFor();
+    await page.getByLabel("Percent of clients in step 1").fill("10");
+    await page.getByText("some clients go back to the old value").waitFor();
+    await checkLooks(page, "rollout-again");
+
+    await page.getByLabel("Key", { exact: true }).press("x");
+    await button(page, "Keep editing").click();
+    expect(await page.getByLabel("Key", { exact: true }).inputValue()).toBe("again/flag");
+    await button(page, "Cancel").click();
+    await button(page, "Keep editing").click();
+    const release = await hold(page, /\/start/);
+    await button(page, "Start rollout").click();
+    await page.getByRole("button", { name: "Cancel", disabled: true }).click({ force: true });
+    release();
+    await page.getByText("Started the rollout of again/flag").waitFor();
+    expect((await read("again/flag")).rollout).toMatchObject({
+      ...kept,
+      steps: [{ percent: 10, forMs: 7_200_000 }, { percent: 50 }],
+    });
+  });
+
+  test("a sensitive key has an empty field for the new value, and its own stays masked", async () => {
+    await site.put("_policies/vault/", '{"sensitive":true}');
+    await site.put("vault/password", '"hunter2"');
+    const page = await site.open("ann", "config/vault/password");
+    await button(page, "Start a rollout").click();
+    const value = page.getByRole("textbox", { name: /^Value/ });
+    expect(await value.inputValue()).toBe("");
+    expect(await button(page, "Start rollout").isDisabled()).toBe(true);
+    expect(await page.content()).not.toContain("hunter2");
+    await value.scrollIntoViewIfNeeded();
+    await checkLooks(page, "rollout-sensitive");
+    await value.fill("hunter3");
+    await button(page, "Start rollout").click();
+    await button(page, "Raise").click();
+    await page.getByRole("dialog").getByLabel("Percent of clients").waitFor();
+    expect(await page.content()).not.toContain("hunter");
+    expect((await read("vault/password")).rollout).toMatchObject({ value: "hunter3" });
+  });
+
+  test("does not say that keys which the user may not read have no rollout", async () => {
+    const grants = [{ kind: "config", verbs: ["read", "write"], prefix: "own/" }] as const;
+    const page = await site.openWith(await site.api.principal(grants, "narrow"), "rollouts/");
+    await page.getByText("No rollouts are in progress on the keys that you may read.").waitFor();
   });
 });
