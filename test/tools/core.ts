@@ -73,6 +73,7 @@ export const coreModules: readonly Module[] = [
       "reads/lookups.ts",
       "restore-keys.ts",
       "restore.ts",
+      "rollout-steps.ts",
     ],
     tests: [
       "test/src/machine/**/*.test.ts",

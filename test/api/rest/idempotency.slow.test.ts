@@ -139,7 +139,11 @@ const stories: Partial<Record<OperationId, () => Promise<unknown>>> = {
   startRollout: () => twice(samples.startRollout),
   raiseRollout: () => twice(samples.raiseRollout),
   promoteRollout: () => twice(samples.promoteRollout),
-  abortRollout: () => ask(samples.startRollout).then(() => twice(samples.abortRollout)),
+  abortRollout: async () => {
+    // The promotion has given the key the sample's value.
+    await ask({ ...samples.startRollout, body: { ...samples.startRollout.body, value: 101 } });
+    await twice(samples.abortRollout);
+  },
   proposeChanges: async () => {
     const { id, revision } = (await twice(samples.proposeChanges)).body;
     const body = { changes: [{ key: "amended", value: 2 }], amends: { id, revision } };
