@@ -81,10 +81,11 @@ export function RolloutDialog(props: {
       notes={
         <>
           <Problem text={refusal?.text} />
-          {isStale && latest === undefined && <p>The rollout has ended.</p>}
+          {isStale && latest === undefined && <p class="rollout-stale">The rollout has ended.</p>}
           {isStale && latest !== undefined && (
             <button
               type="button"
+              class="rollout-stale"
               onClick={(event) => {
                 // This button goes with the refusal.
                 event.currentTarget.closest("dialog")?.querySelector("h2")?.focus();

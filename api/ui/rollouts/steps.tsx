@@ -15,8 +15,8 @@ export function Steps({ item: { rollout } }: { readonly item: Running }) {
           key={step}
         >
           <strong>{percent}%</strong>
-          <span>{forMs === undefined ? "until you decide" : `for ${durationText(forMs)}`}</span>
-          {step < current && <span>done</span>}
+          {/* A raise may have cut a past step short. */}
+          <span>{step < current ? "done" : plannedText(forMs)}</span>
           {step === current && <span>now</span>}
         </li>
       ))}
@@ -26,6 +26,10 @@ export function Steps({ item: { rollout } }: { readonly item: Running }) {
       </li>
     </ol>
   );
+}
+
+function plannedText(forMs: number | undefined): string {
+  return forMs === undefined ? "until you decide" : `for ${durationText(forMs)}`;
 }
 
 /**

@@ -234,6 +234,13 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
       rollout: { ...kept, percent: 30 },
     });
     await cardOf(bob, "raise/flag").getByText("Started or last raised by ann").waitFor();
+    expect(await cardOf(bob, "raise/flag").getByRole("listitem").allTextContents()).toEqual([
+      "5%done",
+      "20%done",
+      "30%for 2 hoursnow",
+      "50%until you decide",
+      "All clientswhen promoted",
+    ]);
     await checkLooks(bob, "rollout-raised");
   });
 
