@@ -4,6 +4,7 @@ import { clientFindings } from "../../../src/isomorphic/doctor/clients.ts";
 import { type Finding, needsAction } from "../../../src/isomorphic/doctor/finding.ts";
 import { findingsOf } from "../../../src/isomorphic/doctor/findings.ts";
 import { jobFindings } from "../../../src/isomorphic/doctor/jobs.ts";
+import { roleFindings } from "../../../src/isomorphic/doctor/roles.ts";
 import type { ClusterView } from "../../../src/isomorphic/doctor/view.ts";
 import { client, repeat } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
@@ -15,8 +16,14 @@ import { Findings } from "./findings.tsx";
 const jobsPeriodMs = 10_000;
 /** Each check lists every client. */
 const clientsPeriodMs = 10_000;
-/** Each check reads every principal and token. */
-const tokensPeriodMs = 60_000;
+/** Each check reads every role, principal and token. */
+const identityPeriodMs = 60_000;
+
+const subjects = [
+  { kind: "lock", noun: "jobs" },
+  { kind: "config", noun: "clients" },
+  { kind: "identity", noun: "roles and tokens" },
+] as const;
 
 async function checkJobs(): Promise<readonly Finding[]> {
   return mayRead("lock")
@@ -37,11 +44,15 @@ async function checkTokens(): Promise<readonly Finding[]> {
   return mayRead("identity") ? adminTokenFindings(client, Date.now()) : [];
 }
 
+async function checkRoles(): Promise<readonly Finding[]> {
+  return mayRead("identity") && mayRead("config") ? roleFindings(client) : [];
+}
+
 function useFindings(
   periodMs: number,
   check: () => Promise<readonly Finding[]>,
-): readonly Finding[] {
-  const [findings, setFindings] = useState<readonly Finding[]>([]);
+): readonly Finding[] | undefined {
+  const [findings, setFindings] = useState<readonly Finding[]>();
   useEffect(() => repeat(periodMs, async () => setFindings(await check())), [periodMs, check]);
   return findings;
 }
@@ -52,19 +63,26 @@ export function Doctor({ view }: { readonly view: ClusterView }) {
   const [node, backups] = loaded?.ok ? loaded.value : [];
   // A follower knows of no failure, and may not see the leader's directory.
   const isLeader = node?.role === "leader";
-  const ofJobs = useFindings(jobsPeriodMs, checkJobs);
-  const ofClients = useFindings(clientsPeriodMs, checkClients);
-  const ofTokens = useFindings(tokensPeriodMs, checkTokens);
+  const others = [
+    useFindings(jobsPeriodMs, checkJobs),
+    useFindings(clientsPeriodMs, checkClients),
+    useFindings(identityPeriodMs, checkTokens),
+    useFindings(identityPeriodMs, checkRoles),
+  ];
+  const isChecking = loaded === undefined || others.includes(undefined);
+  const unchecked = subjects.filter(({ kind }) => !mayRead(kind)).map(({ noun }) => noun);
   const findings = [
     ...findingsOf({ ...view, backups: isLeader ? backups : undefined }, []),
-    ...(view.leaderId === null ? [] : [...ofJobs, ...ofClients, ...ofTokens]),
+    ...(view.leaderId === null ? [] : others.flatMap((found) => found ?? [])),
   ].filter(needsAction);
   return (
     <section class="part" aria-label="Checks">
       <h2>Checks</h2>
       {findings.length > 0 && <Findings findings={findings} />}
       <p class="soft note">
-        {findings.length === 0 && "No problems were found. "}
+        {findings.length === 0 && (isChecking ? "Checking… " : "No problems were found. ")}
+        {unchecked.length > 0 && `Not checked, for lack of permission: ${unchecked.join(", ")}. `}
+        {loaded?.ok === false && `The backups were not checked: ${loaded.error.detail} `}
         <code>keyhold doctor</code> also checks that your machine reaches every member, and why a
         node has not joined.{" "}
         {node && !isLeader && (

@@ -1,9 +1,9 @@
 import type { ComponentChildren, JSX } from "preact";
-import { useId, useLayoutEffect, useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import { err } from "../../../src/base/result.ts";
+import { ifUnchanged } from "../../../src/isomorphic/access/compare-and-set.ts";
 import { refreshSelf } from "../design/permitted.tsx";
 import { Confirm, Problem } from "../parts.tsx";
-import { useUnsaved } from "../routing.ts";
 import { failedWrite } from "../words.ts";
 import { type Outcome, reload } from "./loading.ts";
 import { overlay } from "./page.tsx";
@@ -18,29 +18,23 @@ export function ActionDialog(props: {
   readonly isDestructive?: boolean;
   /** A name that the user must type to continue. */
   readonly name?: string;
+  /** For edits that cause no `input` event, such as a removed row. */
+  readonly isEdited?: boolean;
+  /** Why the caller may not run the action. */
+  readonly denial?: string | undefined;
   readonly run: () => Promise<Outcome>;
   /** Reports the success, unless the page shows it in another way. */
   readonly notice?: string;
   readonly children: ComponentChildren;
 }) {
-  const { title, action, isDestructive, name, run, notice, children } = props;
+  const { title, action, isDestructive, name, denial, run, notice, children } = props;
   const [problem, setProblem] = useState<string>();
-  const [progress] = useState({ isClosed: false });
-  useLayoutEffect(
-    () => () => {
-      progress.isClosed = true;
-    },
-    [],
-  );
-  const [isEdited, setEdited] = useState(false);
-  useUnsaved(isEdited);
+  const [hasInput, setHasInput] = useState(false);
   const confirm = async () => {
     setProblem(undefined);
     const outcome = await run();
     reload();
     void refreshSelf();
-    // Another dialog may be open by now.
-    if (progress.isClosed) return;
     if (!outcome.ok)
       return setProblem(
         outcome.error.code === "form" ? outcome.error.detail : failedWrite(outcome.error),
@@ -56,6 +50,9 @@ export function ActionDialog(props: {
       action={action}
       tone={isDestructive ? "danger" : "primary"}
       {...(name === undefined ? {} : { name })}
+      isEdited={hasInput || props.isEdited === true}
+      isDisabled={denial !== undefined}
+      notes={denial && <p class="notice caution">{denial}</p>}
       onConfirm={confirm}
       onCancel={() => {
         overlay.value = {};
@@ -65,7 +62,7 @@ export function ActionDialog(props: {
         class="admin-form"
         onInput={() => {
           setProblem(undefined);
-          setEdited(true);
+          setHasInput(true);
         }}
       >
         {children}
@@ -188,23 +185,29 @@ export const nameHint =
   "Up to 128 letters, digits and . _ : @ + -, starting with a letter or digit.";
 
 /**
- * Returns the reason not to save a role or principal, if there is one: its name is taken, or it has
- * changed while the form was open. `ifUnchanged` covers the time between this read and the write.
+ * Runs `write` only if the grants or roles of `name` are still those that the form has loaded as
+ * `before`. `read` is for a cluster that cannot compare, where it narrows the race.
  */
-export async function checkUnchanged<Item extends { readonly name: string }>(
-  name: string,
-  before: Item | undefined,
-  read: Promise<Outcome<readonly Item[]>>,
-  field: keyof Item,
-): Promise<Outcome<never> | undefined> {
+export async function writeIfUnchanged<Items, Value>(
+  { name, before }: { readonly name: string; readonly before: Items | undefined },
+  read: () => Promise<Outcome<Items | undefined>>,
+  write: (options: { readonly expect?: Items | "absent" }) => Promise<Outcome<Value>>,
+): Promise<Outcome<Value>> {
   if (!/^[A-Za-z0-9][\w.:@+-]{0,127}$/.test(name))
     return formError(`"${name}" is not a valid name. ${nameHint}`);
-  const all = await read;
-  if (!all.ok) return formError(`Nothing was written: ${all.error.detail}`);
-  const current = all.value.find((item) => item.name === name);
-  return JSON.stringify(current?.[field]) === JSON.stringify(before?.[field])
-    ? undefined
-    : conflict(name, before === undefined);
+  const changed = conflict(name, before === undefined);
+  const written = await ifUnchanged(before, async (options) => {
+    if (options.expect !== undefined) return write(options);
+    const current = await read();
+    if (!current.ok) return failedRead(name, current.error);
+    return JSON.stringify(current.value) === JSON.stringify(before) ? write(options) : changed;
+  });
+  return !written.ok && written.error.code === "revision_mismatch" ? changed : written;
+}
+
+/** A read that a write depends on. Its error says nothing about the outcome of a write. */
+export function failedRead(name: string, { detail }: { readonly detail: string }): Outcome<never> {
+  return formError(`Cannot check whether ${name} has changed, so it was not saved: ${detail}`);
 }
 
 export function conflict(name: string, isNew: boolean): Outcome<never> {

@@ -1,7 +1,6 @@
 // Reads the data of an administration page, and reads it again after each write.
 import { signal } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
-import { pagesOf } from "../../../openapi/client/index.ts";
 import { ok, type Result } from "../../../src/base/result.ts";
 import { repeat } from "../cluster.ts";
 
@@ -46,22 +45,14 @@ export function useLoaded<Value>(
   return loaded?.subject === subject ? loaded.outcome : undefined;
 }
 
-/**
- * Reads every page of a list. Use it only for lists that the cluster limits to a few thousand
- * items.
- */
-export async function readAll<Item>(
-  read: (page: {
-    limit: number;
-    cursor?: string;
-  }) => Promise<Outcome<{ readonly items: readonly Item[]; readonly cursor: string | null }>>,
-): Promise<Outcome<readonly Item[]>> {
-  const items: Item[] = [];
-  for await (const page of pagesOf((next) => read({ limit: 1_000, ...next }))) {
-    if (!page.ok) return page;
-    items.push(...page.value.items);
-  }
-  return ok(items);
+/** A field of the role or the principal `name`. Undefined if there is none. */
+export async function fieldOf<Item extends { readonly name: string }, Field extends keyof Item>(
+  all: Promise<Outcome<readonly Item[]>>,
+  name: string,
+  field: Field,
+): Promise<Outcome<Item[Field] | undefined>> {
+  const read = await all;
+  return read.ok ? ok(read.value.find((item) => item.name === name)?.[field]) : read;
 }
 
 export async function both<A, B>(

@@ -6,7 +6,7 @@ import { Action, Denial, self, useDenial } from "../design/permitted.tsx";
 import { type Columns, Table, type TableProps } from "../design/table.tsx";
 import { Search } from "../paging.tsx";
 import { Empty, Problem } from "../parts.tsx";
-import { currentUrl } from "../routing.ts";
+import { currentUrl, setParameter } from "../routing.ts";
 import { count } from "../words.ts";
 import { type Outcome, useLoaded } from "./loading.ts";
 
@@ -82,6 +82,13 @@ export type ListProps<Item, Related> = PageProps & {
   readonly keyOf: (item: Item) => string;
   /** The text that the search looks in. */
   readonly textOf: (item: Item) => string;
+  /** A parameter of the URL with which another page links to the items of exactly one name. */
+  readonly filter?: {
+    readonly parameter: string;
+    readonly matches: (item: Item, name: string) => boolean;
+  };
+  /** Whether the caller's permissions may hide some items. */
+  readonly isPartial?: boolean;
   readonly columns: (related: Related) => Columns<Item>;
   readonly actions: (item: Item, related: Related) => ComponentChildren;
   /** The dialog for a new item. */
@@ -94,6 +101,13 @@ export function ListPage<Item, Related>(
 ) {
   const { noun, read, keyOf, textOf, columns, actions, create, createDenial, ...page } = props;
   const loaded = useLoaded(read, page.readDenial);
+  const { filter, isPartial } = props;
+  const only = (filter && currentUrl.value.parameters.get(filter.parameter)) || undefined;
+  const plural = page.title.toLowerCase();
+  const none =
+    only !== undefined
+      ? "There are none."
+      : `There are no ${plural} ${isPartial ? "that you may read" : "yet"}.`;
   return (
     <Page
       {...page}
@@ -108,10 +122,19 @@ export function ListPage<Item, Related>(
       }
     >
       {page.children}
+      {filter !== undefined && only !== undefined && (
+        <p class="soft note">
+          Only the {plural} with the {filter.parameter} <code>{only}</code>.{" "}
+          <button type="button" class="plain" onClick={() => setParameter(filter.parameter, "")}>
+            Show all
+          </button>
+        </p>
+      )}
       <Loaded outcome={loaded}>
-        {([items, related]) =>
-          items.length === 0 ? (
-            <Empty>There are no {page.title.toLowerCase()} yet.</Empty>
+        {([all, related]) => {
+          const items = all.filter((item) => only === undefined || filter?.matches(item, only));
+          return items.length === 0 ? (
+            <Empty>{none}</Empty>
           ) : (
             <SearchableTable
               label={page.title}
@@ -121,8 +144,8 @@ export function ListPage<Item, Related>(
               columns={columns(related)}
               actions={(item) => actions(item, related)}
             />
-          )
-        }
+          );
+        }}
       </Loaded>
     </Page>
   );

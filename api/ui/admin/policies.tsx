@@ -1,17 +1,20 @@
 import { useState } from "preact/hooks";
 import type { Policy, Policies as PolicyList } from "../../../openapi/generated/types.ts";
+import { allOf } from "../../../src/isomorphic/doctor/admin-tokens.ts";
+import { needsManage } from "../../../src/isomorphic/doctor/roles.ts";
 import { policyRoot } from "../../../src/machine/rule-keys.ts";
-import { textOf } from "../changes/changes.ts";
+import { type Content, textOf } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
-import { self } from "../design/permitted.tsx";
+import { type Need, self, useDenial } from "../design/permitted.tsx";
 import { Detail } from "../design/table.tsx";
 import { count, counted, size } from "../words.ts";
-import { ActionDialog, Checkbox, formError, TextField } from "./forms.tsx";
-import { both, readAll } from "./loading.ts";
+import { LockedOut } from "./approval-access.tsx";
+import { ActionDialog, Checkbox, conflict, failedRead, formError, TextField } from "./forms.tsx";
+import { both, type Outcome } from "./loading.ts";
 import { Usage } from "./page.tsx";
-import { policyPatch } from "./policy-patch.ts";
+import { mergedPolicy, policyPatch } from "./policy-patch.ts";
 import {
   duration,
   numberOf,
@@ -55,19 +58,39 @@ export function Policies() {
       root={policyRoot}
       summary="A policy sets requirements, quotas and history retention for the keys under a prefix."
       effect="Its requirements, masking and quotas end immediately. Old versions that only this policy retains will be compacted."
-      read={() => both(readAll(policies.list), policies.usage())}
+      read={() => both(allOf(policies.list), policies.usage())}
       columns={({ items }) => ({
         Rules: (rule) => <Summary policy={policyOf(rule)} />,
         Usage: (rule) => <Quotas usage={items.find(({ prefix }) => prefix === rule.prefix)} />,
       })}
       Form={PolicyForm}
+      needsToDelete={(rule) => needsToChange(rule, {})}
     />
   );
 }
 
 /** The client keeps the spelling of a number such as 1e3, so the value is parsed again. */
-function policyOf(rule: Rule): Policy {
+function policyOf(rule: Content): Policy {
   return JSON.parse(textOf(rule)) as Policy;
+}
+
+function needsToChange(rule: Rule | undefined, edited: Policy): readonly Need[] {
+  return rule !== undefined && needsManage(policyOf(rule), edited)
+    ? [{ verb: "manage", name: rule.key }]
+    : [];
+}
+
+/** Keeps what others have changed since `rule` was loaded, unless they changed the same rules. */
+async function savePolicy(rule: Rule, edited: Policy, comment: string): Promise<Outcome> {
+  const current = await client.config.get(rule.key);
+  if (!current.ok)
+    return current.error.code === "key_not_found"
+      ? conflict(rule.key, false)
+      : failedRead(rule.key, current.error);
+  const merged = mergedPolicy({ loaded: policyOf(rule), edited, current: policyOf(current.value) });
+  if (merged === undefined) return conflict(rule.key, false);
+  const { leaseId } = current.value;
+  return saveRule(rule.key, JSON.stringify(merged), { before: current.value, comment, leaseId });
 }
 
 function Summary({ policy }: { readonly policy: Policy }) {
@@ -143,15 +166,16 @@ function PolicyForm({ rule }: { readonly rule: Rule | undefined }) {
     };
     if (rule === undefined)
       return saveRule(policyRoot + prefix, JSON.stringify(edited), { before: rule, comment });
-    const patch = policyPatch(loaded, edited);
-    return Object.keys(patch).length === 0
+    return Object.keys(policyPatch(loaded, edited)).length === 0
       ? formError("Nothing was written: you changed no rule.")
-      : client.config.policies.update(prefix, patch, comment === "" ? {} : { comment });
+      : savePolicy(rule, edited as Policy, comment);
   };
+  const cannotRemove = useDenial(needsToChange(rule, policy));
   return (
     <ActionDialog
       title={rule === undefined ? "New policy" : `Edit the policy for ${nameOf(prefix)}`}
       action="Save"
+      denial={cannotRemove && `You cannot remove approval or masking. ${cannotRemove}`}
       run={run}
       notice={`Saved the policy for ${nameOf(prefix)}.`}
     >
@@ -174,6 +198,7 @@ function PolicyForm({ rule }: { readonly rule: Rule | undefined }) {
             until you remove the requirement.
           </p>
         )}
+        {policy.approvalRequired && self.value?.principal !== null && <LockedOut prefix={prefix} />}
         {loaded.approvalRequired && !policy.approvalRequired && (
           <p class="violation warn" role="status">
             This turns approval off for every key under the prefix, and the audit log records it.
@@ -189,6 +214,11 @@ function PolicyForm({ rule }: { readonly rule: Rule | undefined }) {
           isChecked={policy.sensitive === true}
           onChange={(isChecked) => setFlag("sensitive", isChecked)}
         />
+        {loaded.sensitive && !policy.sensitive && (
+          <p class="violation warn" role="status">
+            This unmasks the values under the prefix and their history, also in exports.
+          </p>
+        )}
       </fieldset>
       <fieldset class="pair">
         <legend>Quotas</legend>

@@ -1,21 +1,21 @@
 import { useState } from "preact/hooks";
 import type { Principal, Role } from "../../../openapi/generated/types.ts";
-import { ifUnchanged } from "../../../src/isomorphic/access/compare-and-set.ts";
+import { allOf } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { self } from "../design/permitted.tsx";
 import { linkTo } from "../routing.ts";
-import { count } from "../words.ts";
+import { count, failedWrite } from "../words.ts";
 import {
   ActionDialog,
   Checkbox,
-  checkUnchanged,
   formError,
   nameHint,
   TextField,
   toggled,
+  writeIfUnchanged,
 } from "./forms.tsx";
-import { both, readAll } from "./loading.ts";
+import { both, fieldOf } from "./loading.ts";
 import { DialogButton, IdentityPage, Usage, useIdentityDenial } from "./page.tsx";
 
 const { identity } = client;
@@ -27,9 +27,10 @@ export function Principals() {
       title="Principals"
       noun="principal"
       summary="A principal is a person or a program. It has the permissions of all its roles."
-      read={() => both(readAll(identity.principals), readAll(identity.roles))}
+      read={() => both(allOf(identity.principals), allOf(identity.roles))}
       keyOf={({ name }) => name}
       textOf={({ name, roles }) => [name, ...roles].join(" ")}
+      filter={{ parameter: "role", matches: ({ roles }, role) => roles.includes(role) }}
       columns={() => ({
         Principal: ({ name }) => name,
         Roles: ({ roles }) =>
@@ -54,7 +55,7 @@ export function Principals() {
       actions={(principal, roles) => (
         <>
           <a
-            href={linkTo("admin", "tokens", { q: principal.name })}
+            href={linkTo("admin", "tokens", { principal: principal.name })}
             aria-label={`Tokens of ${principal.name}`}
           >
             Tokens
@@ -107,21 +108,23 @@ function PrincipalForm(props: {
   const [name, setName] = useState(principal?.name ?? "");
   const [chosen, setChosen] = useState<readonly string[]>(principal?.roles ?? []);
   const [quota, setQuota] = useState(initialQuota);
+  // After a failure to set the quota, the next attempt must expect the roles that this one saved.
+  const [stored, setStored] = useState<Pick<Principal, "name" | "roles"> | undefined>(principal);
   const run = async () => {
-    const problem = await checkUnchanged(name, principal, readAll(identity.principals), "roles");
-    const saved =
-      problem ??
-      (await ifUnchanged(principal?.roles, (options) =>
-        identity.putPrincipal(name, chosen, options),
-      ));
+    const saved = await writeIfUnchanged(
+      { name, before: stored?.name === name ? stored.roles : undefined },
+      () => fieldOf(allOf(identity.principals), name, "roles"),
+      (options) => identity.putPrincipal(name, chosen, options),
+    );
     if (!saved.ok || quota === initialQuota) return saved;
+    setStored({ name, roles: chosen });
     const limited = await identity.limitPrincipal(name, {
       leasesMax: quota === "" ? null : Number(quota),
     });
     return limited.ok
       ? limited
       : formError(
-          `The roles were saved, but setting the lease quota failed: ${limited.error.detail}`,
+          `The roles were saved. Setting the lease quota failed. ${failedWrite(limited.error)}`,
         );
   };
   return (

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Grant, Role } from "../../../openapi/generated/types.ts";
-import { ifUnchanged } from "../../../src/isomorphic/access/compare-and-set.ts";
+import { allOf } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import {
   adminRole,
   type ResourceKind,
@@ -8,22 +8,23 @@ import {
   type Verb,
   verbs,
 } from "../../../src/machine/caller.ts";
-import { grantText } from "../../../src/machine/grants.ts";
+import { correctedGrant, grantText } from "../../../src/machine/grants.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { linkTo } from "../routing.ts";
 import { counted } from "../words.ts";
+import { ProposalAdvice } from "./approval-access.tsx";
 import {
   ActionDialog,
   Checkbox,
-  checkUnchanged,
   formError,
   nameHint,
   Select,
   TextField,
   toggled,
+  writeIfUnchanged,
 } from "./forms.tsx";
-import { both, readAll } from "./loading.ts";
+import { both, fieldOf } from "./loading.ts";
 import { DialogButton, IdentityPage, useIdentityDenial } from "./page.tsx";
 
 const { identity } = client;
@@ -47,7 +48,7 @@ export function Roles() {
       title="Roles"
       noun="role"
       summary="A role is a set of permissions. Anything that no role grants is denied."
-      read={() => both(readAll(identity.roles), readAll(identity.principals))}
+      read={() => both(allOf(identity.roles), allOf(identity.principals))}
       keyOf={({ name }) => name}
       textOf={({ name, grants }) => [name, ...grants.map(grantText)].join(" ")}
       columns={(principals) => ({
@@ -55,7 +56,7 @@ export function Roles() {
         Permissions: ({ name, grants }) =>
           name === adminRole ? "Everything" : <Grants grants={grants} />,
         "Assigned to": ({ name }) => (
-          <a href={linkTo("admin", "principals", { q: name })}>
+          <a href={linkTo("admin", "principals", { role: name })}>
             {counted(principals.filter(({ roles }) => roles.includes(name)).length, "principal")}
           </a>
         ),
@@ -103,15 +104,19 @@ function Grants({ grants }: { readonly grants: readonly Grant[] }) {
   if (grants.length === 0) return <span class="soft">None</span>;
   return (
     <ul class="grants">
-      {grants.map(({ kind, verbs, exact, prefix }, index) => (
-        <li key={`${kind} ${index}`}>
-          <span>
-            {resources[kind].title} {exact ? "named " : prefix ? "under " : ""}
-            {(exact || prefix) && <code>{exact ?? prefix}</code>}
-          </span>
-          <span class="soft">{verbs.join(", ")}</span>
-        </li>
-      ))}
+      {grants.map((grant, index) => {
+        const { kind, verbs, exact, prefix } = grant;
+        return (
+          <li key={`${kind} ${index}`}>
+            <span>
+              {resources[kind].title} {exact ? "named " : prefix ? "under " : ""}
+              {(exact || prefix) && <code>{exact ?? prefix}</code>}
+            </span>
+            <span class="soft">{verbs.join(", ")}</span>
+            {correctedGrant(grant) && <Badge tone="warn">matches only literally</Badge>}
+          </li>
+        );
+      })}
     </ul>
   );
 }
@@ -154,22 +159,26 @@ const newRow = (id: number): Row => ({
 
 function RoleForm({ role }: { readonly role?: Role }) {
   const [name, setName] = useState(role?.name ?? "");
-  const [rows, setRows] = useState<readonly Row[]>(role?.grants.map(rowOf) ?? [newRow(0)]);
+  const [initialRows] = useState<readonly Row[]>(role?.grants.map(rowOf) ?? [newRow(0)]);
+  const [rows, setRows] = useState(initialRows);
   const run = async () => {
     const empty = rows.findIndex((row) => row.verbs.length === 0);
     if (empty >= 0)
       return formError(
         `Permission ${empty + 1} has no action. Select one, or remove the permission.`,
       );
-    return (
-      (await checkUnchanged(name, role, readAll(identity.roles), "grants")) ??
-      ifUnchanged(role?.grants, (options) => identity.putRole(name, rows.map(grantOf), options))
+    return writeIfUnchanged(
+      { name, before: role?.grants },
+      () => fieldOf(allOf(identity.roles), name, "grants"),
+      (options) => identity.putRole(name, rows.map(grantOf), options),
     );
   };
+  const nextId = (rows.at(-1)?.id ?? 0) + 1;
   return (
     <ActionDialog
       title={role === undefined ? "New role" : `Edit the role ${name}`}
       action="Save"
+      isEdited={rows !== initialRows}
       run={run}
       notice={`Saved the role ${name}.`}
     >
@@ -197,11 +206,18 @@ function RoleForm({ role }: { readonly role?: Role }) {
           key={row.id}
         />
       ))}
+      <ProposalAdvice
+        grants={rows.filter(({ scope, name }) => scope === "all" || name !== "").map(grantOf)}
+        onAdd={(added) => {
+          setRows([...rows, ...added.map((grant, index) => rowOf(grant, nextId + index))]);
+          document.getElementById("add-permission")?.focus();
+        }}
+      />
       <button
         type="button"
         id="add-permission"
         class="more"
-        onClick={() => setRows([...rows, newRow((rows.at(-1)?.id ?? 0) + 1)])}
+        onClick={() => setRows([...rows, newRow(nextId)])}
       >
         Add permission
       </button>

@@ -2,10 +2,10 @@
 // the conditional writes.
 import type { ComponentChildren, ComponentType } from "preact";
 import type { RulePage } from "../../../openapi/client/index.ts";
-import { schemaScope } from "../../../src/machine/rule-keys.ts";
+import { correctedPrefix, schemaScope } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
-import { Ago } from "../design/labels.tsx";
-import { useDenial, usePartialDenial } from "../design/permitted.tsx";
+import { Ago, Badge } from "../design/labels.tsx";
+import { type Need, useDenial, usePartialDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { Detail } from "../design/table.tsx";
 import { linkTo } from "../routing.ts";
@@ -26,9 +26,11 @@ export function RulesPage<Related>(
     readonly Form: ComponentType<{ readonly rule: Rule | undefined }>;
     /** What deleting a rule does. */
     readonly effect: string;
+    /** What deleting this rule needs beyond the permission to delete its key. */
+    readonly needsToDelete?: (rule: Rule) => readonly Need[];
   },
 ) {
-  const { root, Form, effect, columns, ...page } = props;
+  const { root, Form, effect, needsToDelete, columns, ...page } = props;
   const { noun } = page;
   const isLimited = useDenial([
     { verb: "write", prefix: root },
@@ -39,6 +41,7 @@ export function RulesPage<Related>(
     <ListPage
       {...page}
       readDenial={usePartialDenial("read", root)}
+      isPartial={useDenial([{ verb: "read", prefix: root }]) !== undefined}
       createDenial={usePartialDenial("write", root)}
       denial={
         isLimited &&
@@ -49,7 +52,12 @@ export function RulesPage<Related>(
       columns={(related) => ({
         // The rule's key shows its whole value and its history.
         Prefix: ({ key, prefix }) => (
-          <a href={linkTo("config", key, { as: "key" })}>{nameOf(prefix)}</a>
+          <>
+            <a href={linkTo("config", key, { as: "key" })}>{nameOf(prefix)}</a>{" "}
+            {correctedPrefix(prefix) !== undefined && (
+              <Badge tone="warn">matches only literally</Badge>
+            )}
+          </>
         ),
         ...columns(related),
         Updated: ({ updatedAt, author }) => (
@@ -68,7 +76,14 @@ export function RulesPage<Related>(
         <RuleActions
           rule={rule}
           form={<Form rule={rule} />}
-          deletion={<DeleteRule noun={noun} rule={rule} effect={effect} />}
+          deletion={
+            <DeleteRule
+              noun={noun}
+              rule={rule}
+              effect={effect}
+              needs={needsToDelete?.(rule) ?? []}
+            />
+          }
         />
       )}
     />
@@ -106,7 +121,7 @@ export function PrefixField(props: {
       {...props}
       label="Prefix"
       placeholder="payments/db/"
-      hint="It applies to every key that starts with this. Empty means all keys."
+      hint="It applies to every key that starts with this, so it needs no *. Empty means all keys."
     />
   );
 }
@@ -126,13 +141,20 @@ export async function saveRule(
     before,
     comment,
     force = false,
-  }: { readonly before: Rule | undefined; readonly comment: string; readonly force?: boolean },
+    leaseId,
+  }: {
+    readonly before: Pick<Rule, "modRevision"> | undefined;
+    readonly comment: string;
+    readonly force?: boolean;
+    readonly leaseId?: string | null;
+  },
 ): Promise<Outcome> {
   const written = await client.config.put(key, new TextEncoder().encode(json), {
     contentType: "application/json",
     expect: before === undefined ? "absent" : { revision: before.modRevision },
     ...(comment === "" ? {} : { comment }),
     ...(force ? { force } : {}),
+    ...(leaseId ? { leaseId } : {}),
   });
   return !written.ok && written.error.code === "revision_mismatch"
     ? conflict(key, before === undefined)
@@ -143,8 +165,10 @@ function DeleteRule(props: {
   readonly noun: string;
   readonly rule: Rule;
   readonly effect: string;
+  readonly needs: readonly Need[];
 }) {
-  const { noun, rule, effect } = props;
+  const { noun, rule, effect, needs } = props;
+  const denial = useDenial(needs);
   const what = `the ${noun} for ${nameOf(rule.prefix)}`;
   const run = async () => {
     const deleted = await client.config.delete(rule.key, {
@@ -159,6 +183,7 @@ function DeleteRule(props: {
       title={`Delete ${what}?`}
       action="Delete"
       isDestructive
+      denial={denial}
       run={run}
       notice={`Deleted ${what}.`}
     >

@@ -1,15 +1,15 @@
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { ok } from "../../../src/base/result.ts";
+import { allOf } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import { schemaRoot } from "../../../src/machine/rule-keys.ts";
 import { textOf } from "../changes/changes.ts";
 import { client } from "../cluster.ts";
 import { lazy } from "../design/lazy.tsx";
 import { useViolation } from "../editor/use-violation.ts";
 import { isJson } from "../json-text.ts";
-import { useUnsaved } from "../routing.ts";
 import { ActionDialog, Checkbox, formError } from "./forms.tsx";
-import { both, readAll } from "./loading.ts";
+import { both } from "./loading.ts";
 import { CommentField, nameOf, PrefixField, type Rule, RulesPage, saveRule } from "./rules.tsx";
 
 const CodeField = lazy(async () => (await import("../editor/code-field.tsx")).CodeField);
@@ -25,7 +25,7 @@ export function Schemas() {
       root={schemaRoot}
       summary="The cluster rejects a value that violates the JSON Schema of its prefix."
       effect="The keys stay, and this schema no longer validates them."
-      read={() => both(readAll(client.config.schemas.list), Promise.resolve(ok(undefined)))}
+      read={() => both(allOf(client.config.schemas.list), Promise.resolve(ok(undefined)))}
       columns={() => ({
         Schema: ({ value }) => (
           <code class="excerpt">{jsonAsWritten.stringify(value).slice(0, 400)}</code>
@@ -49,18 +49,11 @@ function SchemaForm({ rule }: { readonly rule: Rule | undefined }) {
     isValid && (isEdited || rule !== undefined) ? text : undefined,
     "application/json",
   );
-  useUnsaved(isEdited);
-  useEffect(() => {
-    // Escape must not discard what was typed.
-    const keepOpen = (event: KeyboardEvent) =>
-      isEdited && event.key === "Escape" && event.preventDefault();
-    addEventListener("keydown", keepOpen);
-    return () => removeEventListener("keydown", keepOpen);
-  }, [isEdited]);
   return (
     <ActionDialog
       title={rule === undefined ? "New schema" : `Edit the schema for ${nameOf(prefix)}`}
       action="Save"
+      isEdited={isEdited}
       run={async () =>
         isValid ? saveRule(key, text, { before: rule, comment, force }) : formError(notJson)
       }

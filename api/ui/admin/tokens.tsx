@@ -1,20 +1,41 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useId, useRef, useState } from "preact/hooks";
 import type { Principal, Token, TokenCreated } from "../../../openapi/generated/types.ts";
 import { ok } from "../../../src/base/result.ts";
+import { allOf, expiryWarningMs } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import { client } from "../cluster.ts";
 import { Ago, Badge } from "../design/labels.tsx";
 import { self } from "../design/permitted.tsx";
 import { Detail } from "../design/table.tsx";
+import { type Loss, useUnsaved } from "../unsaved.ts";
 import { moment } from "../words.ts";
-import { ActionDialog, formError, Select, TextField } from "./forms.tsx";
-import { both, readAll } from "./loading.ts";
+import { ActionDialog, formError, Select, TextField, writeIfUnchanged } from "./forms.tsx";
+import { both, fieldOf } from "./loading.ts";
 import { DialogButton, IdentityPage, overlay, useIdentityDenial } from "./page.tsx";
 
 const { identity } = client;
 const dayMs = 86_400_000;
 
+const secretLoss: Loss = {
+  title: "Leave without the new token?",
+  text: "You have not copied it, and it cannot be shown again.",
+  action: "Leave",
+  dismissal: "Stay",
+};
+
+type NewToken = TokenCreated & {
+  readonly creator: string | null | undefined;
+  readonly isCopied?: true;
+};
+
 export function Tokens() {
-  const [created, setCreated] = useState<TokenCreated>();
+  const [all, setCreated] = useState<readonly NewToken[]>([]);
+  const caller = self.value?.principal;
+  // Another person may have signed in on this page since.
+  const created = all.filter(({ creator }) => creator === caller);
+  useUnsaved(
+    created.some(({ isCopied }) => !isCopied),
+    secretLoss,
+  );
   const denial = useIdentityDenial();
   const ownId = self.value?.token?.id;
   return (
@@ -22,9 +43,10 @@ export function Tokens() {
       title="Tokens"
       noun="token"
       summary="To rotate a token without downtime, create a new one, distribute it, then revoke the old one."
-      read={() => both(readNewestFirst(), readAll(identity.principals))}
+      read={() => both(readNewestFirst(), allOf(identity.principals))}
       keyOf={({ id }) => id}
       textOf={({ id, principal, label }) => `${id} ${principal} ${label ?? ""}`}
+      filter={{ parameter: "principal", matches: ({ principal }, name) => principal === name }}
       columns={() => ({
         Principal: ({ id, principal }) => (
           <>
@@ -36,20 +58,35 @@ export function Tokens() {
         Created: ({ createdAt }) => <Ago time={createdAt} />,
         Expires: ({ expiresAt }) => <Expiry time={expiresAt} />,
       })}
-      create={(principals) => <TokenForm principals={principals} onCreated={setCreated} />}
+      create={(principals) => (
+        <TokenForm
+          principals={principals}
+          onCreated={(token) => setCreated((others) => [...others, { ...token, creator: caller }])}
+        />
+      )}
       actions={(token) => (
         <DialogButton text="Revoke" row={token.id} denial={denial} dialog={<Revoke {...token} />} />
       )}
     >
-      {created !== undefined && overlay.value.dialog === undefined && (
-        <Secret created={created} onDone={() => setCreated(undefined)} key={created.id} />
-      )}
+      {overlay.value.dialog === undefined &&
+        created.map((token) => (
+          <Secret
+            created={token}
+            onCopied={() =>
+              setCreated((now) =>
+                now.map((one) => (one.id === token.id ? { ...one, isCopied: true } : one)),
+              )
+            }
+            onDone={() => setCreated(all.filter((one) => one !== token))}
+            key={token.id}
+          />
+        ))}
     </IdentityPage>
   );
 }
 
 async function readNewestFirst() {
-  const tokens = await readAll(identity.tokens);
+  const tokens = await allOf(identity.tokens);
   return tokens.ok
     ? ok(tokens.value.toSorted((a, b) => b.createdAt.localeCompare(a.createdAt)))
     : tokens;
@@ -84,7 +121,7 @@ function Expiry({ time }: { readonly time: string | null }) {
       {leftMs <= 0 ? (
         <Badge tone="bad">expired</Badge>
       ) : (
-        leftMs < 3 * dayMs && <Badge tone="warn">soon</Badge>
+        leftMs < expiryWarningMs && <Badge tone="warn">soon</Badge>
       )}
     </>
   );
@@ -98,12 +135,18 @@ function TokenForm(props: {
   const [principal, setPrincipal] = useState("");
   const [label, setLabel] = useState("");
   const [days, setDays] = useState("30");
+  const roles = principals.find(({ name }) => name === principal)?.roles;
   const run = async () => {
-    const created = await identity.createToken({
+    const token = {
       principal,
       ...(label === "" ? {} : { label }),
       ...(days === "" ? {} : { expiresInMs: Number(days) * dayMs }),
-    });
+    };
+    const created = await writeIfUnchanged(
+      { name: principal, before: roles },
+      () => fieldOf(allOf(identity.principals), principal, "roles"),
+      (options) => identity.createToken(token, options),
+    );
     if (created.ok) onCreated(created.value);
     // The first attempt created a token, but its response was lost.
     return !created.ok && created.error.code === "request_mismatch"
@@ -124,6 +167,7 @@ function TokenForm(props: {
         value={principal}
         onChange={setPrincipal}
       />
+      {roles !== undefined && <p class="soft">Its roles: {roles.join(", ") || "none"}</p>}
       <TextField
         label="Label (optional)"
         hint="Where the token is used."
@@ -147,39 +191,39 @@ function TokenForm(props: {
 }
 
 /** The secret lives only in this component's props, so leaving the page forgets it. */
-function Secret({
-  created,
-  onDone,
-}: {
-  readonly created: TokenCreated;
+function Secret(props: {
+  readonly created: NewToken;
+  readonly onCopied: () => void;
   readonly onDone: () => void;
 }) {
+  const { created, onCopied, onDone } = props;
+  const id = useId();
   const field = useRef<HTMLInputElement>(null);
-  const [isCopied, setCopied] = useState(false);
   useEffect(() => field.current?.focus(), []);
   const copy = async () => {
     await navigator.clipboard.writeText(created.token);
-    setCopied(true);
+    onCopied();
   };
   return (
     <div class="secret">
-      <label for="secret">
+      <label for={id}>
         <strong>Copy the new token for {created.principal} now.</strong> It is shown only once.
       </label>
       <div class="inputs">
         <input
-          id="secret"
+          id={id}
           ref={field}
           readOnly
           value={created.token}
           autocomplete="off"
           spellcheck={false}
+          onCopy={onCopied}
           onFocus={(event) => event.currentTarget.select()}
         />
         {/* Browsers offer the clipboard only over https or on localhost. */}
         {isSecureContext && (
           <button type="button" class="primary" onClick={() => void copy()}>
-            {isCopied ? "Copied" : "Copy"}
+            {created.isCopied ? "Copied" : "Copy"}
           </button>
         )}
         <button

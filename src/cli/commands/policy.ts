@@ -1,8 +1,10 @@
 import { type Command, InvalidArgumentError } from "commander";
 import type { KeyholdClient, Policy } from "../../../openapi/client/index.ts";
 import { defined } from "../../../openapi/client/options.ts";
+import { lockedOutBy, lockedOutText, readAccess } from "../../isomorphic/doctor/proposers.ts";
 import { lookup, namesText } from "../../isomorphic/notices/common.ts";
 import { differenceText, policyDifferences } from "../../machine/activity.ts";
+import { grantText } from "../../machine/grants.ts";
 import { sayIfOnLease } from "../cluster/notices.ts";
 import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
@@ -156,6 +158,7 @@ async function update(
   await print({ data: written.value, raw: String(modRevision), human });
   await sayIfOnLease(client, written.value.key);
   await sayIfUnused(client, prefix, rules);
+  if (rules.approvalRequired) await sayIfLockedOut(client, prefix);
   return "ok";
 }
 
@@ -176,6 +179,7 @@ async function set({ client, flags, print }: Session<PolicyFlags>, prefix: strin
   const human = `${created ? "created" : "updated"} the policy for ${prefix}`;
   await print({ data: written.value, raw: String(modRevision), human });
   await sayIfUnused(client, prefix, policy);
+  if (policy.approvalRequired) await sayIfLockedOut(client, prefix);
   return "ok";
 }
 
@@ -216,6 +220,14 @@ async function sayIfUnused(client: KeyholdClient, prefix: string, rules: Policy)
     ...lookup,
   });
   if (page.ok && page.value.items.length === 0) say(`The policy for ${prefix} covers no key yet.`);
+}
+
+async function sayIfLockedOut(client: KeyholdClient, prefix: string): Promise<void> {
+  const access = await readAccess(client);
+  for (const editors of access.ok ? lockedOutBy(prefix, access.value) : []) {
+    const command = commandLine("role grant", [editors.role, ...editors.missing.map(grantText)]);
+    say(`${lockedOutText(editors)} To allow that, run: ${command}`);
+  }
 }
 
 /** Undefined if the caller cannot read it. */

@@ -5,8 +5,8 @@ import { principalsMax, tokensMax } from "../../machine/limits.ts";
 import type { Finding } from "./finding.ts";
 import { nearLimitFindings } from "./limits.ts";
 
-/** As for certificates. */
-const warningMs = 14 * 86_400_000;
+/** How long before its expiry a token is reported. As for certificates. */
+export const expiryWarningMs = 14 * 86_400_000;
 
 type Failure = { readonly code: string; readonly detail: string };
 type Token = { readonly id: string; readonly principal: string; readonly expiresAt: string | null };
@@ -59,7 +59,7 @@ function expiryFindings(adminTokens: readonly Token[], nowMs: number): readonly 
       "if you need one, run `keyhold token create NAME --role admin` or `keyhold recover`";
     return [{ level: "ok", isNote: true, what: "no administrator token is valid", help }];
   }
-  if (endMs(last) - nowMs >= warningMs) return [];
+  if (endMs(last) - nowMs >= expiryWarningMs) return [];
   return [
     {
       level: "warning",

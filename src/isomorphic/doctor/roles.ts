@@ -36,6 +36,11 @@ export async function leasedPolicyFindings(
   });
 }
 
+/** Whether the change removes approval or masking, which needs `manage` on the policy's key. */
+export function needsManage(before: Policy, after: Policy): boolean {
+  return removedProtections(before, after).length > 0;
+}
+
 /** Most such roles are meant to be so. The finding therefore needs no action. */
 function editorFindings(roles: readonly Role[]): readonly Finding[] {
   const names = roles.filter(({ grants }) => editsWithoutManaging(grants)).map(({ name }) => name);

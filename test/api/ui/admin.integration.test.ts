@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page, Route } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";
@@ -22,6 +22,12 @@ const goTo = (page: Page, name: string) =>
 async function submit(page: Page, action: string, notice: string): Promise<void> {
   await button(dialog(page), action).click();
   await see(page.getByRole("status"), notice);
+}
+
+/** Closes an edited form, which asks first. */
+async function discard(page: Page): Promise<void> {
+  await button(dialog(page), "Cancel").click();
+  await button(page, "Discard").click();
 }
 
 /** Submits the dialog, and waits for it to show the error. */
@@ -56,6 +62,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await field(page, "JSON Schema").fill(schema);
     await see(dialog(page).getByRole("status"), "must be integer");
     await page.keyboard.press("Escape");
+    await button(page, "Keep editing").click();
     await field(page, "Comment (optional)").fill(hostile);
     await submitInvalid(page, "Save", /Nothing was written.*must be integer/);
     await checkLooks(page, "admin-schema-form");
@@ -70,7 +77,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await site.put(key, '{"type":"string"}');
     await field(page, "JSON Schema").fill("{}");
     await submitInvalid(page, "Save", "changed after you loaded it");
-    await button(dialog(page), "Cancel").click();
+    await discard(page);
     await see(row(page, prefix), '{"type":"string"}');
     await button(page, `Delete ${prefix}`).click();
     await submit(page, "Delete", "Deleted the schema");
@@ -111,7 +118,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await button(page, "New policy").click();
     await field(page, "Prefix").fill(prefix);
     await submitInvalid(page, "Save", "already exists");
-    await page.keyboard.press("Escape");
+    await discard(page);
     await button(page, `Delete ${prefix}`).click();
     await submit(page, "Delete", "Deleted the policy");
     expect(await site.get(key)).toBeUndefined();
@@ -212,7 +219,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await submitInvalid(page, "Save", `"${hostile}" is not a valid name`);
     await field(page, "Name").fill("odd");
     await submitInvalid(page, "Save", "odd already exists");
-    await button(page, "Cancel").click();
+    await discard(page);
     await see(row(page, "odd"), "Keys named stars/*.org");
     await button(page, "Edit odd").click();
     unwrap(await admin.identity.putRole("odd", []));
@@ -243,11 +250,11 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await submitInvalid(page, "Save", `"${hostile}" is not a valid name`);
     await field(page, "Name").fill("odd");
     await submitInvalid(page, "Save", "odd already exists");
-    await button(page, "Cancel").click();
+    await discard(page);
     await button(page, "Edit admin").click();
     await field(page, "admin").uncheck();
     await submitInvalid(page, "Save", "Nothing was written");
-    await button(page, "Cancel").click();
+    await discard(page);
     await page.getByRole("searchbox").fill(hostile);
     await see(page, "Nothing matches the search.");
     await page.getByRole("searchbox").fill("ODD");
@@ -258,6 +265,165 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await button(page, "Delete odd").click();
     await submit(page, "Delete", "Deleted the role odd.");
     expect(unwrap(await admin.identity.roles()).items.map(({ name }) => name)).not.toContain("odd");
+  });
+
+  test("a pattern is rejected as a prefix, and an edited form is not closed without a question", async () => {
+    const page = await site.open("admin", "admin/roles");
+    await button(page, "New role").click();
+    await field(page, "Name").fill("patterned");
+    await field(page, "Prefix").fill("billing/*");
+    await submitInvalid(page, "Save", /Nothing was written.*"billing\/"/);
+    await page.keyboard.press("Escape");
+    await button(page, "Keep editing").click();
+    await field(page, "Prefix").fill("billing/");
+    await submit(page, "Save", "Saved the role patterned.");
+    await button(page, "Edit patterned").click();
+    await button(page, "Remove permission 1").click();
+    await discard(page);
+
+    await goTo(page, "Policies");
+    await button(page, "New policy").click();
+    await field(page, "Prefix").fill("billing/*");
+    await field(page, "Sensitive").check();
+    await submitInvalid(page, "Save", /Nothing was written.*"billing\/"/);
+    expect(await site.get("_policies/billing/*")).toBeUndefined();
+  });
+
+  test("a role that changes while a slow save is under way is not overwritten, and the dialog stays to say so", async () => {
+    const theirs = [{ kind: "audit", verbs: ["read"], prefix: "" }] as const;
+    unwrap(await admin.identity.putRole("raced", []));
+    const page = await site.open("admin", "admin/roles");
+    await button(page, "Edit raced").click();
+    const held = new Promise<Route>((hold) => page.route("**/v1/identity/roles/raced", hold));
+    await button(dialog(page), "Save").click();
+    const save = await held;
+    await page.keyboard.press("Escape");
+    unwrap(await admin.identity.putRole("raced", theirs));
+    await save.continue();
+    await see(dialog(page).getByRole("alert"), "raced changed after you loaded it");
+
+    await button(dialog(page), "Cancel").click();
+    await goTo(page, "Audit log");
+    await see(page.getByRole("row").filter({ hasText: "raced" }), "added read:audit");
+  });
+
+  test("a cluster that cannot compare gets no role over an existing one, and a failed read is called one", async () => {
+    unwrap(await admin.identity.putRole("taken", []));
+    const page = await site.open("admin", "admin/roles");
+    const errors = [{ path: "body/expect", message: "is not a known property" }];
+    const problem = {
+      type: "",
+      title: "",
+      status: 400,
+      detail: "Broken.",
+      code: "invalid_request",
+    };
+    const reject = (route: Route, more = {}) =>
+      route.fulfill({
+        status: 400,
+        contentType: "application/problem+json",
+        body: JSON.stringify({ ...problem, ...more }),
+      });
+    await page.route("**/v1/identity/roles/*", (route) =>
+      route.request().postDataJSON().expect ? reject(route, { errors }) : route.continue(),
+    );
+    await button(page, "New role").click();
+    await field(page, "Name").fill("taken");
+    await field(page, "Prefix").fill("a/");
+    await submitInvalid(page, "Save", "taken already exists");
+    await field(page, "Name").fill("free");
+    await page.route(/\/v1\/identity\/roles\?/, (route) => reject(route));
+    await submitInvalid(page, "Save", /^Cannot check whether free has changed.*Broken/);
+    await page.unroute(/\/v1\/identity\/roles\?/);
+    await submit(page, "Save", "Saved the role free.");
+  });
+
+  test("links lead to exactly one name, and no secret is lost without a question", async () => {
+    for (const name of ["web", "web-2"]) await site.api.principal([], name);
+    const page = await site.open("admin", "admin/roles?q=web");
+    const names = () => page.getByRole("rowheader").allInnerTexts();
+    await row(page, "web").first().getByRole("link", { name: "1 principal" }).click();
+    await page.getByRole("link", { name: "Tokens of web", exact: true }).waitFor();
+    expect(await names()).toEqual(["web"]);
+    await page.getByRole("link", { name: "Tokens of web", exact: true }).click();
+    await button(page, "Revoke web").waitFor();
+    expect(await names()).toEqual([expect.stringMatching(/^web\s+ID web$/)]);
+
+    const secrets = page.getByLabel("It is shown only once");
+    for (const count of [1, 2]) {
+      await button(page, "New token").click();
+      await field(page, "Principal").selectOption("web");
+      await field(page, "Expires").selectOption("In 7 days");
+      await button(dialog(page), "Create").click();
+      await expect.poll(() => secrets.count()).toBe(count);
+    }
+    await see(row(page, "web"), "soon");
+    await checkLooks(page, "admin-tokens-of-one");
+    await goTo(page, "Roles");
+    await button(page, "Stay").click();
+    expect(await secrets.count()).toBe(2);
+
+    await button(page, "New token").click();
+    await field(page, "Principal").selectOption("web");
+    await see(dialog(page), "Its roles: web");
+    unwrap(await admin.identity.putPrincipal("web", ["admin"]));
+    await submitInvalid(page, "Create", "web changed after you loaded it");
+    await discard(page);
+    await button(page, "Done").first().click();
+    await secrets.press("ControlOrMeta+c");
+    await goTo(page, "Roles");
+    await button(page, "New role").waitFor();
+    unwrap(await admin.identity.deletePrincipal("web"));
+  });
+
+  test("requiring approval names the editors that it locks out, and their role's form lets them propose", async () => {
+    const token = await site.api.principal(
+      [{ kind: "config", verbs: ["read", "write"], prefix: "live/web/" }],
+      "webteam",
+    );
+    const page = await site.open("admin", "admin/policies");
+    await button(page, "New policy").click();
+    await field(page, "Prefix").fill("live/");
+    await field(page, "Needs approval").check();
+    const warning = dialog(page).locator(".violation");
+    await warning.waitFor();
+    expect(await warning.allInnerTexts()).toEqual([
+      "The role webteam (webteam) may change these keys, but cannot propose a change. Grant it read,write:config:_staged/live/web/*.",
+    ]);
+    await checkLooks(page, "admin-policy-approval");
+    await submit(page, "Save", "Saved the policy");
+
+    await goTo(page, "Roles");
+    await button(page, "Edit webteam").click();
+    await see(dialog(page), "Some of these keys need approval");
+    await checkLooks(page, "admin-role-approval");
+    await button(page, "Allow proposals").click();
+    await submit(page, "Save", "Saved the role webteam.");
+    const editor = createClient({ endpoints: [site.api.on.url], token });
+    unwrap(await editor.config.requests.propose([{ key: "live/web/port", value: 1 }]));
+    await editor.close();
+  });
+
+  test("a policy is not saved over another person's change of the same rule, and keeps its masking without manage", async () => {
+    const key = "_policies/shared/";
+    await site.put(key, '{"sensitive":true,"keysMax":1}');
+    const page = await site.open("ann", "admin/policies");
+    await button(page, "Delete shared/").click();
+    await see(dialog(page), `You need manage permission on ${key}.`);
+    expect(await button(dialog(page), "Delete").isDisabled()).toBe(true);
+    await button(dialog(page), "Cancel").click();
+    await button(page, "Edit shared/").click();
+    await field(page, "Sensitive").uncheck();
+    await see(dialog(page), `You need manage permission on ${key}.`);
+    await checkLooks(page, "admin-policy-manage");
+    await field(page, "Sensitive").check();
+    await field(page, "Maximum keys").fill("2");
+    unwrap(await admin.config.policies.update("shared/", { keysMax: 3 }));
+    await submitInvalid(page, "Save", "changed after you loaded it");
+    await site.remove(key);
+    await field(page, "Maximum keys").fill("3");
+    await submitInvalid(page, "Save", "changed after you loaded it");
+    expect(await site.get(key)).toBeUndefined();
   });
 
   test("the audit log is paginated, and filtered by action and principal in the URL", async () => {

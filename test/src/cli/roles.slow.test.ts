@@ -372,3 +372,13 @@ test("policy update removes only a rule that exists, and says if a protection co
   expect(await update("site/", "--remove", "sensitive")).toMatchObject({ status: 4, stderr });
   expect((await update("site/keys/", "--remove", "sensitive")).status).toBe(0);
 });
+
+test("requiring approval names the command that lets a prefix's editors propose", async () => {
+  await guarded.principal(grants("read,write:config:gated/web/*"), "gated-web");
+  const grant = "read,write:config:_staged/gated/web/*";
+  const requireApproval = () => keyhold("policy", "update", "gated/", "--needs-approval");
+  expect((await requireApproval()).stderr).toContain(`keyhold role grant gated-web '${grant}'`);
+
+  expect((await keyhold("role", "grant", "gated-web", grant)).status).toBe(0);
+  expect((await requireApproval()).stderr).not.toContain("gated-web");
+});
