@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { governedPrefix } from "../../../src/machine/activity.ts";
-import { policyRoot } from "../../../src/machine/rule-keys.ts";
+import { policyRoot, policyScope } from "../../../src/machine/rule-keys.ts";
 import { useResponse } from "../design/hooks.ts";
 import { Badge, Loading } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
@@ -33,7 +33,9 @@ export function ChangeLine(props: {
   const { key, revision } = change;
   const [isOpen, setOpen] = useState(false);
   // Activity also lists policies and schemas whose keys the caller may not read.
-  const isKnown = change.before !== undefined || !mayRead("config", key);
+  const isReadable = mayRead("config", key);
+  const isGoverning = !isReadable && policyScope(key) !== undefined;
+  const isKnown = change.before !== undefined || !isReadable;
   const read = useResponse(
     async () => (isKnown ? undefined : versionAt(key, revision - 1)),
     String(isKnown),
@@ -45,6 +47,11 @@ export function ChangeLine(props: {
   );
   const decision = useResponse(() => decisionOf(change), "");
   const isLost = sides[0] === undefined && (change.kind === "configDeleted" || change.version > 1);
+  const summary = (
+    <code class={showsKey ? "soft" : ""}>
+      <Text text={text} />
+    </code>
+  );
   return (
     <li class="change-line">
       <span class="change-verb">
@@ -53,11 +60,7 @@ export function ChangeLine(props: {
       <div class="change-body">
         <div class="change-text">
           {showsKey && <Subject name={key} />}{" "}
-          <Masked name={key}>
-            <code class={showsKey ? "soft" : ""}>
-              <Text text={text} />
-            </code>
-          </Masked>
+          {isGoverning ? summary : <Masked name={key}>{summary}</Masked>}
           {comment !== undefined && (
             <p>
               <Text text={comment} />

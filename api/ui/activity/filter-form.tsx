@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import { type FilterText, isLiveOnly, kinds, localTime, periods } from "./filter.ts";
+import { endOfSecond, type FilterText, isLiveOnly, kinds, localTime, periods } from "./filter.ts";
 
 const dayMs = 86_400_000;
 
@@ -30,7 +30,9 @@ export function FilterForm(props: {
         // A controlled value would clear the other segments while one of them is being typed.
         defaultValue={localTime(applied[name])}
         key={applied[name]}
-        onInput={(event) => setFilter({ ...filter, [name]: isoTime(event.currentTarget.value) })}
+        onInput={({ currentTarget: { value } }) =>
+          setFilter({ ...filter, [name]: isoTime(name === "until" ? endOfSecond(value) : value) })
+        }
       />
     </label>
   );
@@ -111,7 +113,7 @@ export function FilterForm(props: {
 }
 
 /** The URL holds UTC, so that a shared link means the same range in every time zone. */
-function isoTime(local: string): string {
-  const date = new Date(local);
+function isoTime(time: string | number): string {
+  const date = new Date(time);
   return Number.isNaN(date.getTime()) ? "" : date.toISOString();
 }

@@ -130,6 +130,14 @@ export function localTime(time: string | number): string {
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
 }
 
+/**
+ * The last millisecond of the second in a `datetime-local` input. The console shows times in whole
+ * seconds, so a change at 14:03:22.417 must count as made by 14:03:22.
+ */
+export function endOfSecond(local: string): number {
+  return new Date(local).getTime() + 999;
+}
+
 /** The items of one revision. */
 export type Group = readonly [FeedItem, ...FeedItem[]];
 

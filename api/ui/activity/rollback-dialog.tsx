@@ -10,9 +10,9 @@ import { useResponse } from "../design/hooks.ts";
 import { Badge, Loading, ResultNotice } from "../design/labels.tsx";
 import { Text } from "../design/text.tsx";
 import { Confirm, Problem } from "../parts.tsx";
-import { linkTo, useUnsaved } from "../routing.ts";
+import { linkTo } from "../routing.ts";
 import { counted } from "../words.ts";
-import { localTime } from "./filter.ts";
+import { endOfSecond, localTime } from "./filter.ts";
 import { applyRollback, type Plan, planRollback, type Rollback, without } from "./rollback.ts";
 
 export type RolledBack = Rollback & {
@@ -42,7 +42,6 @@ export function RollbackDialog(props: {
   const [failure, setFailure] = useState<{ readonly count: number; readonly text?: string }>({
     count: 0,
   });
-  useUnsaved(comment !== "");
   const planned = useResponse(
     async () => rollback && planRollback(rollback),
     JSON.stringify([rollback, failure.count]),
@@ -65,6 +64,7 @@ export function RollbackDialog(props: {
       pending.filter(({ key }) => !unticked.includes(key)),
     );
   const parts = useParts();
+  const isInParts = plan?.needsParts === true && !isChangeRequest;
   const verb = rollback?.scope === "restore" ? "Restore" : "Roll back";
 
   const edit = (fields: Partial<typeof form>) => {
@@ -74,9 +74,9 @@ export function RollbackDialog(props: {
     setFailure({ count: failure.count + 1 });
   };
   const preview = () => {
-    const toTimeMs = Math.max(0, new Date(form.time).getTime());
-    if (toTimeMs > Date.now())
+    if (new Date(form.time).getTime() > Date.now())
       return setFailure({ ...failure, text: "That time is in the future." });
+    const toTimeMs = Math.max(0, Math.min(endOfSecond(form.time), Date.now()));
     setRollback({
       scope: form.path.endsWith("/") ? "prefix" : "key",
       path: form.path,
@@ -91,9 +91,12 @@ export function RollbackDialog(props: {
       override,
       parts: parts.start(),
     });
-    if (done.ok)
-      onDone({ ...rollback, outcome: isChangeRequest ? "proposed" : "saved", leftOut: done.value });
-    else setFailure({ count: failure.count + 1, text: failed(done.error) });
+    const outcome = isChangeRequest ? "proposed" : "saved";
+    if (done.ok) return onDone({ ...rollback, outcome, leftOut: done.value });
+    const text = isInParts
+      ? `${parts.failure({ code: done.error.code ?? "" }, failed(done.error))} The preview shows what is left.`
+      : failed(done.error);
+    setFailure({ count: failure.count + 1, text });
   };
 
   return (
@@ -115,6 +118,8 @@ export function RollbackDialog(props: {
       }
       isDisabled={rollback !== undefined && (!plan || sizeOf(plan) === 0 || denial !== undefined)}
       onConfirm={() => (rollback === undefined ? preview() : apply())}
+      isEdited={comment !== "" || override !== undefined}
+      onStop={isInParts ? parts.stop : undefined}
       onCancel={onCancel}
       notes={
         <>
@@ -160,7 +165,7 @@ export function RollbackDialog(props: {
             />
           </label>
           <label class="field">
-            Point in time (local)
+            Point in time (local). Changes in that second stay.
             <input
               type="datetime-local"
               step={1}

@@ -111,7 +111,7 @@ export async function applyRollback(
     readonly override: Override | undefined;
     readonly parts: PartsOptions & { readonly signal: AbortSignal };
   },
-): Promise<Result<readonly LeftOut[], Failure>> {
+): Promise<Result<readonly LeftOut[], Failure & { readonly code?: string }>> {
   const { changes, toRevision, leftOut } = plan;
   const comment = options.comment || `rollback to revision ${toRevision}`;
   if (options.isChangeRequest) return proposeOthers(changes, { comment, leftOut });
@@ -119,9 +119,7 @@ export async function applyRollback(
   if (plan.needsParts) {
     const request = { ...options.parts, ...optionsOf(plan), ...write, inParts: true };
     const done = await client.config.rollbackPrefix(path, request);
-    if (done.ok) return ok(leftOut);
-    const text = `The rollback stopped. ${done.error.detail} The preview shows what is left.`;
-    return err({ ...failureOf(done.error), text });
+    return done.ok ? ok(leftOut) : err({ ...failureOf(done.error), code: done.error.code });
   }
   const done = await (scope === "prefix"
     ? client.config.rollbackPrefix(path, { ...optionsOf(plan), ...write })

@@ -9,6 +9,7 @@ import { differenceText, policyDifferences } from "../../../src/machine/activity
 import { nameOf } from "../../../src/machine/caller.ts";
 import { deletionType, policyScope } from "../../../src/machine/rule-keys.ts";
 import { type Content, isSame, stagedRoot, textOf } from "../changes/changes.ts";
+import { type Line, rowsOf } from "../changes/line-diff.ts";
 import { asRollout, moment, size } from "../words.ts";
 import type { KeyChange } from "./filter.ts";
 
@@ -22,7 +23,7 @@ export type Summary = {
 };
 
 const previewMax = 60;
-const fieldsMax = 3;
+const listedMax = 3;
 
 export function summaryOf(change: KeyChange): Summary {
   const before = change.before ?? undefined;
@@ -66,9 +67,11 @@ export function summaryOf(change: KeyChange): Summary {
   if (change.rollout !== undefined) {
     const { step, steps, percent } = change.rollout;
     const next = { value: change.rollout.value, contentType: "application/json" };
-    const text = `${difference(change, next)} for ${percent}% of clients (step ${step + 1} of ${steps.length})`;
+    const earlier = percentBeforeRaise(before, change);
+    const share = earlier === undefined ? ` for ${percent}%` : `, from ${earlier}% to ${percent}%`;
+    const text = `${difference(change, next)}${share} of clients (step ${step + 1} of ${steps.length})`;
     return {
-      verb: "rollout",
+      verb: earlier === undefined ? "rollout" : "raised",
       tone: "warn",
       text,
       sides: [change, next],
@@ -86,6 +89,15 @@ export function summaryOf(change: KeyChange): Summary {
     ...(ending ? { verb: ending, tone: "good" } : { verb: "updated" }),
     text: difference(before, change),
   };
+}
+
+/** Undefined unless `after` gives the value of the same rollout to more clients. */
+function percentBeforeRaise(before: ConfigItem | undefined, after: ConfigItem): number | undefined {
+  if (before?.rollout === undefined || after.rollout === undefined) return undefined;
+  const { value, percent } = before.rollout;
+  return percent < after.rollout.percent && isSameValue(value, after.rollout.value, jsonAsWritten)
+    ? percent
+    : undefined;
 }
 
 /** A policy with plain numbers, whatever their spelling. */
@@ -110,28 +122,36 @@ export function rolloutEnding(
   return isSameValue(rollout.value, after.value, jsonAsWritten) ? "promoted" : undefined;
 }
 
-/** The changed fields of JSON, or the first changed line of text. */
+/** The changed fields of JSON, or the changed lines of text. */
 function difference(before: Content, after: Content): string {
   if (before.contentType !== after.contentType || isBinary(before) || isBinary(after))
     return `${preview(before)} → ${preview(after)}`;
-  if (!isJson(after.contentType)) {
-    if (isSame(before, after)) return "same value";
-    const [old, next] = [textOf(before).split("\n"), textOf(after).split("\n")];
-    const found = old.findIndex((line, index) => line !== next[index]);
-    const line = found < 0 ? old.length : found;
-    const where = old.length > 1 || next.length > 1 ? `line ${line + 1}: ` : "";
-    return `${where}${shortened(old[line]?.trimStart() || "(empty)")} → ${shortened(next[line]?.trimStart() || "(empty)")}`;
-  }
+  if (!isJson(after.contentType)) return changedLines(textOf(before), textOf(after));
   const fields = threeWay({ base: before.value, theirs: before.value, yours: after.value });
   const shown = (value: unknown) =>
     value === undefined ? "(not set)" : shortened(jsonAsWritten.stringify(value));
-  const parts = fields
-    .slice(0, fieldsMax)
-    .map(
-      ({ path, base, yours }) =>
-        `${path && `${shortened(path.replace(/^\./, ""))}: `}${shown(base)} → ${shown(yours)}`,
-    );
-  if (fields.length > fieldsMax) parts.push(`and ${fields.length - fieldsMax} more`);
+  return listed(
+    fields,
+    ({ path, base, yours }) =>
+      `${path && `${shortened(path.replace(/^\./, ""))}: `}${shown(base)} → ${shown(yours)}`,
+  );
+}
+
+/** Counts lines as the diff below the summary does. */
+function changedLines(old: string, next: string): string {
+  const rows = rowsOf(old, next);
+  const shown = (line: Line | undefined) =>
+    line === undefined ? "(none)" : shortened(line.text.trimStart() || "(empty)");
+  return listed(
+    rows.filter(({ isChanged }) => isChanged),
+    ({ before, after }) =>
+      `${rows.length > 1 ? `line ${(after ?? before)?.number}: ` : ""}${shown(before)} → ${shown(after)}`,
+  );
+}
+
+function listed<Item>(changes: readonly Item[], describe: (change: Item) => string): string {
+  const parts = changes.slice(0, listedMax).map(describe);
+  if (changes.length > listedMax) parts.push(`and ${changes.length - listedMax} more`);
   return parts.join(", ") || "same value";
 }
 

@@ -94,10 +94,10 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
       { key: "time/deleted", value: hostile },
       { key: "time-key", value: "good" },
     ]);
-    // The form takes whole seconds.
-    const goodMs = Math.ceil((Date.parse((await read("time-key")).updatedAt) + 1) / 1_000) * 1_000;
+    // The time that the page shows beside the change.
+    const goodMs = Math.floor(Date.parse((await read("time-key")).updatedAt) / 1_000) * 1_000;
     const page = await site.open("ann", "activity/time/");
-    await expect.poll(Date.now).toBeGreaterThan(goodMs + 50);
+    await expect.poll(Date.now).toBeGreaterThan(goodMs + 1_050);
     await transact(site.api.admin, [
       { key: "time/changed", value: "bad" },
       { key: "time/deleted", delete: true },
@@ -227,6 +227,60 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await page.getByText(`many/job by ${hostile}, fence`).waitFor();
   });
 
+  test("summarizes every changed line and a raised rollout, and ends a range after the second that it names", async () => {
+    await site.put("sum/text", "a\nb\nc", "text/plain");
+    await site.put("sum/text", "A\nb\nnew\nc", "text/plain");
+    await site.put("sum/pool", "1");
+    const steps = [{ percent: 10, forMs: 1_000 }, { percent: 50 }];
+    await send(site.api.admin, "POST", "/v1/rollouts/sum/pool/start", { value: 2, steps });
+    const page = await site.open("ann", "activity/sum/");
+    const lines = [
+      "sum/pool 1 → 2, from 10% to 50% of clients (step 2 of 2)",
+      "sum/pool 1 → 2 for 10% of clients (step 1 of 2)",
+      "sum/pool 1",
+      "sum/text line 1: a → A, line 3: (none) → new",
+      "sum/text a\nb\nc",
+    ];
+    await expectLines(page, lines);
+    expect(await page.locator(".change-verb").first().textContent()).toBe("raised");
+
+    const last = new Date((await read("sum/pool")).updatedAt);
+    const local = new Date(last.getTime() - last.getTimezoneOffset() * 60_000).toISOString();
+    await page.getByLabel("Time").selectOption("range");
+    await page.getByLabel("Until").fill(local.slice(0, 19).replace(/:00$/, ""));
+    await page.keyboard.press("Enter");
+    await page.waitForURL(/until=.*\.999Z/);
+    await expectLines(page, lines);
+  });
+
+  test("shows no sensitive value in a summary, a diff or a rollback's preview, and keeps a typed comment", async () => {
+    await site.put("_policies/hush/", '{"sensitive":true}');
+    for (const value of ['"hidden-1"', '"hidden-2"']) await site.put("hush/a", value);
+    await site.put("hush/b", '"hidden-3"');
+    await site.remove("hush/b");
+    const changes = [{ key: "hush/c", value: "hidden-4" }];
+    await send(site.api.admin, "POST", "/v1/change-requests", { changes });
+    const token = await site.api.principal(
+      ["hush/", "_staged/hush/"].map((prefix) => ({
+        kind: "config",
+        verbs: ["read", "write", "delete"],
+        prefix,
+      })),
+    );
+    const page = await site.openWith(token, "activity/hush/");
+    await page.getByText("sensitive: ").waitFor();
+    for (const diff of await button(page, /^Diff of (_staged\/)?hush/).all()) await diff.click();
+    await button(page, "Roll back this key").click();
+    const dialog = page.getByRole("dialog").first();
+    await button(dialog, "Reveal hush/a").waitFor();
+    expect(await page.content()).not.toContain("hidden-");
+
+    await dialog.getByLabel("Comment").fill("typed");
+    await page.keyboard.press("Escape");
+    await button(page, "Keep editing").click();
+    expect(await dialog.getByLabel("Comment").inputValue()).toBe("typed");
+  });
+
   test("shows a principal with one prefix its own changes", async () => {
     await site.put("desk/own", "1");
     await site.put("secret/own", "1");
@@ -261,8 +315,8 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
 
     const writes = Array.from({ length: 1_000 }, (_, i) => ({ key: `vault/${i}`, value: i }));
     while (writes.length > 0) await transact(admin, writes.splice(0, 64));
-    // The form takes whole seconds.
-    const fullMs = Math.ceil(Date.now() / 1_000 + 1) * 1_000;
+    // The form means the end of a second.
+    const fullMs = Math.ceil(Date.now() / 1_000 + 1) * 1_000 - 1;
     await open("config/vault/");
     await button(page, "Delete folder").click();
     await dialog.getByText("This deletes 1,001 keys").waitFor();
@@ -282,6 +336,21 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await dialog.getByText("This changes 1,001 keys").waitFor();
     await dialog.getByText("not atomic").waitFor();
     await checkLooks(page, "rollback-in-parts");
+
+    let parts = 0;
+    await page.route("**/v1/rollback", async (route) => {
+      const isPart = !route.request().postDataJSON().dryRun;
+      if (isPart && ++parts === 2) await button(dialog, "Stop").click();
+      await route.continue();
+    });
+    await confirm(page, "Roll back");
+    await dialog.getByText("Stopped after 128 keys.").waitFor();
+    await dialog.getByText("This changes 873 keys").waitFor();
+    await site.put("_policies/vault/", '{"keysMax":200}');
+    await confirm(page, "Roll back");
+    await dialog.getByText(/^64 keys went through. The next part failed/).waitFor();
+    await dialog.getByText("This changes 809 keys").waitFor();
+    await site.remove("_policies/vault/");
     await finish("Roll back");
     expect(await site.get("vault/password")).toBe('"rotated"');
   }, 240_000);
