@@ -3,7 +3,7 @@ import type { RapiDocElement } from "rapidoc";
 type Item = { readonly id: string; component: unknown };
 
 /** What RapiDoc's types leave out of its Lit element. Its version is pinned. */
-type Viewer = RapiDocElement & {
+export type Viewer = RapiDocElement & {
   readonly focusedElementId: string;
   readonly resolvedSpec?: {
     readonly components?: readonly { readonly subComponents: readonly Item[] }[];

@@ -3,20 +3,36 @@ type Described = { readonly description?: string };
 type Body = Described & {
   readonly content?: Readonly<Record<string, { readonly example?: unknown }>>;
 };
+type Schema = { readonly example?: unknown; readonly examples?: readonly unknown[] };
+type Parameter = Described & {
+  readonly name: string;
+  readonly in: string;
+  readonly example?: unknown;
+  readonly schema: Schema | Reference;
+};
+type Parameters = readonly (Parameter | Reference)[];
 type Operation = Described & {
+  readonly parameters?: Parameters;
   readonly "x-permission"?: string;
   readonly "x-repeat"?: string;
   readonly requestBody?: Body;
   readonly responses?: Readonly<Record<string, Body>>;
   readonly "x-codeSamples"?: readonly { readonly lang: string; readonly source: string }[];
 };
+type PathItem = { readonly parameters?: Parameters } & {
+  readonly [Method in "get" | "put" | "post" | "patch" | "delete"]?: Operation;
+};
 type Messages = Readonly<Record<string, { readonly payload: Reference; readonly ack?: Reference }>>;
 
 /** The parts of the OpenAPI spec that `forViewer` reads. */
 export type Spec = {
   readonly tags: readonly object[];
-  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
-  readonly components: { readonly responses: Readonly<Record<string, Body>> };
+  readonly paths: Readonly<Record<string, PathItem>>;
+  readonly components: {
+    readonly responses: Readonly<Record<string, Body>>;
+    readonly parameters: Readonly<Record<string, Parameter>>;
+    readonly schemas: Readonly<Record<string, Schema>>;
+  };
   readonly "x-refused": Readonly<Record<string, Reference>>;
   readonly "x-socket-io": {
     readonly path: string;
@@ -43,10 +59,63 @@ export function forViewer(spec: Spec, serverUrl: string): object {
       ...spec.components,
       responses: mapValues(spec.components.responses, withNamedExample),
     },
-    paths: mapValues(spec.paths, (methods) =>
-      mapValues(methods, (operation) => withNamedExamples(withExtensions(operation))),
+    paths: mapValues(spec.paths, ({ parameters: shared = [], ...operations }, path) =>
+      mapValues(operations, (operation) => {
+        const sent = sentBySample(path, operation);
+        const parameters = [...shared, ...(operation.parameters ?? [])].map((parameter) =>
+          withSentExample(parameter, sent, spec),
+        );
+        return { ...withNamedExamples(withExtensions(operation)), parameters };
+      }),
     ),
   };
+}
+
+type Sent = Readonly<Record<string, URLSearchParams>>;
+
+/** The path and query parameters in the URL of the operation's first sample. */
+function sentBySample(path: string, operation: Operation): Sent {
+  const source = operation["x-codeSamples"]?.[0]?.source ?? "";
+  const [, sentPath = "", query] = /\$KEYHOLD([^"?]*)\??([^"]*)/.exec(source) ?? [];
+  const pattern = new RegExp(`^${path.replaceAll(/\{(\w+)\}/g, "(?<$1>.+)")}$`);
+  return {
+    path: new URLSearchParams(pattern.exec(sentPath)?.groups),
+    query: new URLSearchParams(query),
+  };
+}
+
+/**
+ * "Fill example" fills every parameter that has an example, also from its schema. Together those
+ * make no valid request: `exactKey` excludes a key in the path, and `If-Match` contradicts
+ * `If-None-Match`. So only what the sample sends stays an example, and the rest becomes text.
+ */
+function withSentExample(
+  given: Parameter | Reference,
+  sent: Sent,
+  { components }: Spec,
+): Parameter {
+  const { example: own, ...parameter } = resolved(given, components.parameters);
+  const {
+    example: inherited,
+    examples,
+    ...schema
+  } = resolved(parameter.schema, components.schemas);
+  const example = sent[parameter.in]?.get(parameter.name) ?? undefined;
+  if (example !== undefined) return { ...parameter, schema, example };
+
+  const unsent = own ?? inherited ?? examples?.[0];
+  if (unsent === undefined) return parameter;
+  const description = `${parameter.description?.trim() ?? ""} Example: \`${unsent}\``;
+  return { ...parameter, schema, description };
+}
+
+function resolved<Value extends object>(
+  given: Value | Reference,
+  components: Readonly<Record<string, Value>>,
+): Value {
+  if (!("$ref" in given)) return given;
+  const { $ref: _, ...siblings } = given;
+  return { ...resolved(components[nameOf(given)] as Value, components), ...siblings };
 }
 
 function withExtensions(operation: Operation): Operation {
@@ -124,9 +193,11 @@ function nameOf({ $ref }: Reference): string {
   return $ref.slice($ref.lastIndexOf("/") + 1);
 }
 
-function mapValues<Value>(
+function mapValues<Value, Mapped>(
   record: Readonly<Record<string, Value>>,
-  map: (value: Value) => Value,
-): Record<string, Value> {
-  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, map(value)]));
+  map: (value: Value, name: string) => Mapped,
+): Record<string, Mapped> {
+  return Object.fromEntries(
+    Object.entries(record).map(([name, value]) => [name, map(value, name)]),
+  );
 }

@@ -1,6 +1,7 @@
 import type { RapiDocElement } from "rapidoc";
 import { token } from "../session.ts";
 import { showOneComponent } from "./one-component.ts";
+import { requireFields, resetForms, showStreams } from "./trying.ts";
 import { forViewer } from "./viewer-spec.ts";
 
 /** Accessible names for the controls that RapiDoc leaves without one. */
@@ -38,6 +39,9 @@ export function keepLabelled(host: Element, observed = new WeakSet<ShadowRoot>()
 const viewer = document.querySelector("rapi-doc") as RapiDocElement;
 keepLabelled(viewer);
 showOneComponent(viewer);
+requireFields(viewer);
+resetForms(viewer);
+showStreams();
 try {
   const response = await fetch("openapi.json");
   if (!response.ok) throw new Error(`status ${response.status}`);

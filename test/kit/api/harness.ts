@@ -51,6 +51,8 @@ export type StartOptions = {
   readonly tls?: ApiTls;
   readonly verifyJwt?: ApiPorts["verifyJwt"];
   readonly signOn?: ApiPorts["signOn"];
+  /** Replaces the API's requests to other nodes. */
+  readonly callNode?: ApiPorts["callNode"];
   /** Replaces the API's monotonic clock. Timers and the node keep real time. */
   readonly monotonicMs?: () => number;
   /** Time slices end after an amount of work only, so a busy machine does not split a burst. */
@@ -73,7 +75,8 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
   const log = (level: string) => (fields: object, message: string) =>
     void logged.push({ level, message, fields });
   const { monotonicMs, timers, skip } = skippableTime();
-  const ports = { ...realApiPorts(), timers, scheduler };
+  const { callNode } = options;
+  const ports = { ...realApiPorts(), timers, scheduler, ...(callNode && { callNode }) };
   const clock = { ...ports.clock, monotonicMs: options.monotonicMs ?? monotonicMs };
   // The text is generated at once, because these tables are not pinned.
   const fullSnapshot = () => [...writeSnapshot(real.node.inside.tables, real.node.status())];
