@@ -249,3 +249,19 @@ test("the released SDK runs every method", { timeout: 300_000 }, async () => {
   site.start("close");
   expect([...site.unused], "methods that were not called").toEqual([]);
 });
+
+test("its live config follows a raise, which it does not know", async () => {
+  const { call, start, cluster, token } = await startSite();
+  await call("config.put", "flags/a", "old");
+  await call("config.rollouts.start", "flags/a", "new", { steps: [{ percent: 0 }] });
+  const live = start("config.live", "flags/", { subject: { id: "web-1" } });
+  onTestFinished(() => live.close());
+  expect(await live.ready()).toMatchObject({ value: { a: "old" } });
+  const raised = await fetch(`${cluster.urls[0]}/v1/rollouts/flags/a/raise`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+    body: '{"percent":100}',
+  });
+  expect(raised.status).toBe(200);
+  await until("the live config has the new value", 30_000, () => live.value.a === "new");
+});
