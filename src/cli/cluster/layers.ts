@@ -10,10 +10,10 @@ import {
   mergeRules,
 } from "../../../openapi/client/live/layers.ts";
 import { err, ok, type Result } from "../../base/result.ts";
+import { mistypedPrefix } from "../../isomorphic/changes/prefixes.ts";
 import { textInBytes } from "../../isomorphic/formats/text.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { type Failure, say } from "../terminal/messages.ts";
-import { mistypedPrefix } from "./mistyped-prefix.ts";
 import { allItems } from "./session.ts";
 
 export type LayerFlags = {

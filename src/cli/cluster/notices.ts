@@ -1,7 +1,5 @@
 /** Reports what a write keeps or leaves behind. Only a lost protection stops the write. */
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
-import { policyIn } from "../../isomorphic/changes/reserved-keys.ts";
-import type { Content } from "../../isomorphic/changes/writes.ts";
 import { lookup } from "../../isomorphic/notices/common.ts";
 import { type KeyLease, leaseNotices, readTimesLeft } from "../../isomorphic/notices/leases.ts";
 import {
@@ -9,8 +7,6 @@ import {
   lostProtection,
   rulesLeftBehind,
 } from "../../isomorphic/notices/rules-left-behind.ts";
-import { removedProtections } from "../../machine/policies.ts";
-import { policyScope } from "../../machine/rule-keys.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
 import { formatDuration } from "../terminal/text.ts";
@@ -51,21 +47,6 @@ export async function rejectLostProtection(
   if (lost.value === undefined) return undefined;
   const how = options.canExclude ? " with --exclude" : "";
   return fail("usage", `nothing was written. ${lost.value}${how}`);
-}
-
-type Overwrite = {
-  readonly key: string;
-  readonly before: Partial<Content> | undefined;
-  readonly after: Partial<Content> | undefined;
-};
-
-/** Such as `approval from _policies/prod/`, for each overwritten policy that loses a protection. */
-export function weakenedPolicies(changes: readonly Overwrite[]): readonly string[] {
-  return changes.flatMap(({ key, before, after }) => {
-    if (after === undefined || policyScope(key) === undefined) return [];
-    const removed = removedProtections(policyIn(before), policyIn(after));
-    return removed.length === 0 ? [] : [`${removed.join(" and ")} from ${key}`];
-  });
 }
 
 /** The node would accept these writes, because they name the revisions that they replace. */

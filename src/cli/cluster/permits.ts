@@ -1,6 +1,6 @@
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { ok, type Result } from "../../base/result.ts";
-import type { Permits } from "../documents/predict.ts";
+import type { Permits } from "../../isomorphic/changes/predict.ts";
 import type { Failure } from "../terminal/messages.ts";
 
 /** Reads what the caller may do with keys. */

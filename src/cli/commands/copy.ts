@@ -15,6 +15,8 @@ import { defined } from "../../../openapi/client/options.ts";
 import { exactJson, jsonAsWritten } from "../../base/exact-json.ts";
 import { excludes } from "../../base/exclusions.ts";
 import { ok, type Result } from "../../base/result.ts";
+import { copyMistake } from "../../isomorphic/changes/prefixes.ts";
+import { weakenedPolicies } from "../../isomorphic/changes/reserved-keys.ts";
 import {
   contentOf,
   expectationOf,
@@ -23,13 +25,11 @@ import {
 } from "../../isomorphic/changes/writes.ts";
 import { transactionWritesMax } from "../../machine/limits.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
-import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
 import {
   failWeakening,
   rejectLostProtection,
   sayKeptLeases,
   sayRulesLeftBehind,
-  weakenedPolicies,
 } from "../cluster/notices.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { excludeOption, proposeAndReport, sayLeftOut } from "../documents/leaving-out.ts";
@@ -97,11 +97,10 @@ async function copy(
 ): Promise<Exit> {
   const { client, flags, print } = session;
   const isPrefix = from.endsWith("/");
-  if (isPrefix && !to.endsWith("/"))
-    return fail("usage", `${from} is a prefix, so the destination must end with / too`);
   const target = !isPrefix && to.endsWith("/") ? to + from.slice(from.lastIndexOf("/") + 1) : to;
-  if (isPrefix ? from.startsWith(target) || target.startsWith(from) : from === target)
-    return fail("usage", `${from} and ${target} overlap; choose another destination`);
+  const mistake = await copyMistake(client, { from, to, target, isPrefix });
+  if (!mistake.ok) return failWith(to, mistake.error);
+  if (mistake.value !== undefined) return fail("usage", mistake.value);
   const [sources, existing] = await Promise.all([
     read(client, from, isPrefix),
     read(client, target, isPrefix),
@@ -113,16 +112,6 @@ async function copy(
       "notFound",
       isPrefix ? `there are no keys under ${from}` : `${from} does not exist`,
     );
-  // Where the source has such a name too, the store's keys are simply named that way.
-  if (to.endsWith("/") && mistypedPrefix(to, []) && !mistypedPrefix(from, [])) {
-    const page = await client.config.list({ prefix: to, keysOnly: true, limit: 1 });
-    if (!page.ok) return failWith(to, page.error);
-    const mistake = mistypedPrefix(
-      to,
-      page.value.items.map(({ key }) => key),
-    );
-    if (mistake !== undefined) return fail("usage", mistake);
-  }
   const replaced = new Map(existing.value.map((entry) => [entry.key, entry]));
   const all = sources.value.map((entry): Copy => {
     const key = target + entry.key.slice(from.length);

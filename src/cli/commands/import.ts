@@ -42,7 +42,7 @@ export function defineImport(command: Command): void {
       onCluster<ImportFlags & FileFlags, [string]>(async (session, path) => {
         const read = documentAt(path, session.flags);
         if (!read.ok) return fail("usage", read.error);
-        return create(session, read.value.entries, read.value.exportedFrom && session.flags.prefix);
+        return create(session, read.value, read.value.exportedFrom && session.flags.prefix);
       }),
     );
   withImportFlags(command.command("redis"))
@@ -73,7 +73,7 @@ export function defineImport(command: Command): void {
         if (!read.ok) return fail("unavailable", read.error);
         const entries = withPrefix(session.flags.prefix, read.value.entries);
         if (!entries.ok) return fail("usage", entries.error);
-        const exit = await create(session, entries.value);
+        const exit = await create(session, { entries: entries.value });
         const { others } = read.value;
         if (exit !== "ok" || others.length === 0) return exit;
         return fail("partial", `left out Redis keys that are not strings: ${namesOf(others)}`);
@@ -90,12 +90,13 @@ function withImportFlags(command: Command): Command {
 
 async function create(
   session: Session<ImportFlags>,
-  entries: Document["entries"],
+  { entries, hasOnlyText }: Pick<Document, "entries" | "hasOnlyText">,
   copiesTo?: string,
 ): Promise<Exit | number> {
   const { client, flags } = session;
   const planned = await planFor(client, flags.prefix, {
     entries,
+    hasOnlyText,
     isExport: copiesTo !== undefined,
     isSameValue: isSameAsInFile,
   });

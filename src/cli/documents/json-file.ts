@@ -17,8 +17,9 @@ export function jsonTextOf(
     warn: (message) => say(`Warning: ${name} ${message}.`),
   });
   if (!parsed.ok) return err(`${name} ${parsed.error}`);
-  const { length } = parsed.value;
+  const { documents } = parsed.value;
+  const { length } = documents;
   return length === 1
-    ? ok(jsonAsWritten.stringify(parsed.value[0]))
+    ? ok(jsonAsWritten.stringify(documents[0]))
     : err(`${name} has ${length} documents, but must have one`);
 }

@@ -1,16 +1,20 @@
 /** Checks a file's values against its own schemas, which no node can do before they are stored. */
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
 import { splitIntoParts } from "../../base/parts.ts";
-import type { Step } from "../../isomorphic/changes/plan.ts";
-import { storedValue } from "../../isomorphic/changes/reserved-keys.ts";
+import type { OwnSchemas, Rejection } from "../../isomorphic/changes/predict.ts";
+import { type KeyChange, storedValue } from "../../isomorphic/changes/reserved-keys.ts";
+import type { IsWrittenBy } from "../../isomorphic/changes/transactions.ts";
 import { transactionWritesMax, valueBytesMax } from "../../machine/limits.ts";
 import { governs, schemaRoot, schemaScope } from "../../machine/rule-keys.ts";
 import { SchemaProcess } from "../../schemas/schema-process.ts";
 import { allItems } from "../cluster/session.ts";
-import type { Failure } from "../terminal/messages.ts";
-import type { IsWrittenBy } from "./write-steps.ts";
 
-type Violation = { readonly subject: string; readonly error: Failure };
+type Violation = Rejection & { readonly error: { readonly hint?: string } };
+
+export const ownSchemas: OwnSchemas = {
+  changedValues: ownSchemaErrors,
+  unchangedValues: unchangedValueErrors,
+};
 
 const hints = {
   new: "correct the file, or remove the schema from it and use `keyhold schema set --force` afterwards",
@@ -20,8 +24,8 @@ const hints = {
     "correct the schema, or set it first with `keyhold schema set`, so that the nodes check",
 };
 
-export async function ownSchemaErrors(
-  steps: readonly Step[],
+async function ownSchemaErrors(
+  steps: readonly KeyChange[],
   isWrittenBy: IsWrittenBy,
 ): Promise<readonly Violation[]> {
   const checker = new SchemaProcess();
@@ -39,11 +43,10 @@ export async function ownSchemaErrors(
   }
 }
 
-/** Checks the stored values that the file leaves unchanged against the schema that `schema` writes. */
-export async function unchangedValueErrors(
+async function unchangedValueErrors(
   client: KeyholdClient,
-  schema: Step,
-  steps: readonly Step[],
+  schema: KeyChange,
+  steps: readonly KeyChange[],
 ): Promise<readonly Violation[]> {
   const prefix = schemaScope(schema.key) ?? "";
   const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));
@@ -59,7 +62,7 @@ export async function unchangedValueErrors(
 async function violationsOf(
   checker: SchemaProcess,
   { prefix, text }: { readonly prefix: string; readonly text: string },
-  steps: readonly Step[],
+  steps: readonly KeyChange[],
   isWrittenBy: IsWrittenBy,
 ): Promise<readonly Violation[]> {
   const values: { key: string; kind: "new" | "stored"; bytes: Uint8Array }[] = [];

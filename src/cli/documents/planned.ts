@@ -8,6 +8,7 @@ import { endsWithSeparator } from "../../../openapi/client/config/separator.ts";
 import type { ConfigItem, KeyholdClient, Result } from "../../../openapi/client/index.ts";
 import { ok } from "../../base/result.ts";
 import { isSensitive } from "../../isomorphic/access/sensitive.ts";
+import { checkTransactions } from "../../isomorphic/changes/check-transactions.ts";
 import {
   type Base,
   type Desired,
@@ -17,12 +18,16 @@ import {
   prefixToRead,
   type Step,
 } from "../../isomorphic/changes/plan.ts";
+import { type Permits, predict } from "../../isomorphic/changes/predict.ts";
+import { joinedKey, readMistyped } from "../../isomorphic/changes/prefixes.ts";
 import {
   isSkippedAsStaged,
   policyIn,
   stagedWarning,
+  weakenedPolicies,
   withPoliciesAfterKeys,
 } from "../../isomorphic/changes/reserved-keys.ts";
+import { transactionsOf } from "../../isomorphic/changes/transactions.ts";
 import { proposedChangeOf } from "../../isomorphic/changes/writes.ts";
 import {
   type Document,
@@ -31,10 +36,12 @@ import {
   readDocument,
 } from "../../isomorphic/formats/document.ts";
 import { fileBytesMax } from "../../isomorphic/formats/reading.ts";
+import { withStoredTypes } from "../../isomorphic/formats/stored-types.ts";
 import { namesText } from "../../isomorphic/notices/common.ts";
 import { secretMistake, sensitiveIn } from "../../isomorphic/notices/secret-mistakes.ts";
 import { removesProtection } from "../../machine/policies.ts";
 import { policyScope, stagedRoot } from "../../machine/rule-keys.ts";
+import { withAdvice } from "../cluster/approval.ts";
 import {
   type CheckedReport,
   Masking,
@@ -42,13 +49,11 @@ import {
   type Sensitive,
   type ShowValue,
 } from "../cluster/masking.ts";
-import { mistypedPrefix } from "../cluster/mistyped-prefix.ts";
 import {
   failWeakening,
   rejectLostProtection,
   sayKeptLeases,
   sayRulesLeftBehind,
-  weakenedPolicies,
 } from "../cluster/notices.ts";
 import { readPermits } from "../cluster/permits.ts";
 import { allItems, type Session } from "../cluster/session.ts";
@@ -59,13 +64,12 @@ import { formatList, sayBlocks } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
 import { commandLine, truncateLine } from "../terminal/text.ts";
 import { type Applied, appliedOf } from "./applied.ts";
-import { checkTransactions } from "./check-transactions.ts";
 import { conflictTable } from "./conflicts.ts";
-import { type Permits, predict } from "./predict.ts";
+import { ownSchemas } from "./own-schemas.ts";
 import { type ProposeFlags, propose, sizeLimit } from "./propose.ts";
 import { fileLabel, readFileWithin } from "./read-file.ts";
 import { isSameAsInFile } from "./values.ts";
-import { transactionsOf, writeSteps } from "./write-steps.ts";
+import { writeSteps } from "./write-steps.ts";
 
 const displayLengthMax = 50;
 const warningsMax = 20;
@@ -151,12 +155,9 @@ export function withPrefix(
   prefix: string,
   entries: Document["entries"],
 ): Result<Document["entries"], string> {
-  // A prefix such as APP_ is complete here, although it is too wide for a deletion.
-  const joined = /[\p{L}\p{N}]$/u.test(prefix)
-    ? [...entries.keys()].find((key) => /^[\p{L}\p{N}_]/u.test(key))
-    : undefined;
+  const joined = joinedKey(prefix, [...entries.keys()]);
   if (joined !== undefined) {
-    const error = `--prefix ${prefix} would give keys such as ${prefix}${joined}. End it with a separator, as in ${prefix}/`;
+    const error = `--prefix ${prefix} would give keys such as ${joined}. End it with a separator, as in ${prefix}/`;
     return { ok: false, error };
   }
   return { ok: true, value: new Map([...entries].map(([key, typed]) => [prefix + key, typed])) };
@@ -208,6 +209,7 @@ export async function planFile(
   const planned = await planFor(client, flags.prefix, {
     entries,
     isExport: exportedFrom !== undefined,
+    hasOnlyText: document.value.hasOnlyText,
     prunePrefix,
     baseRevisionOf,
     writesOrder: flags.force === true,
@@ -230,7 +232,7 @@ export async function planFile(
 export async function planFor(
   client: KeyholdClient,
   namedPrefix: string,
-  given: Desired & { readonly isExport: boolean },
+  given: Desired & Pick<Document, "hasOnlyText"> & { readonly isExport: boolean },
 ): Promise<Planned | Ended> {
   const isIncluded = (key: string) => !isSkippedAsStaged(key, namedPrefix);
   const entries = new Map([...given.entries].filter(([key]) => isIncluded(key)));
@@ -261,15 +263,9 @@ export async function planFor(
     });
     if (!page.ok) return { exit: failWith("listing keys", page.error) };
   }
-  if (mistypedPrefix(namedPrefix, []) !== undefined) {
-    const page = await client.config.list({ prefix: namedPrefix, keysOnly: true, limit: 1 });
-    if (!page.ok) return { exit: failWith("listing keys", page.error) };
-    const mistake = mistypedPrefix(
-      namedPrefix,
-      page.value.items.map(({ key }) => key),
-    );
-    if (mistake !== undefined) return { exit: fail("usage", mistake) };
-  }
+  const mistyped = await readMistyped(client, namedPrefix);
+  if (!mistyped.ok) return { exit: failWith("listing keys", mistyped.error) };
+  if (mistyped.value !== undefined) return { exit: fail("usage", mistyped.value) };
   const prefix = prefixToRead(desired);
   const read = await allItems((next) => client.config.list({ prefix, limit: 1000, ...next }));
   if (!read.ok) return { exit: failWith("listing keys", read.error) };
@@ -292,7 +288,8 @@ export async function planFor(
   }
   const stored = await readSensitive(client);
   const sensitive = stored.ok ? ok([...stored.value, ...sensitiveIn(entries)]) : stored;
-  const plan = planOf(desired, current, bases);
+  const typed = withStoredTypes({ ...given, entries }, current);
+  const plan = planOf({ ...desired, entries: typed }, current, bases);
   const mistake = secretMistake(plan.steps, sensitive.ok ? sensitive.value : undefined, {
     isExport: given.isExport,
     flatten: "pass --flatten, without --keep-names",
@@ -447,12 +444,16 @@ async function predictChangeRequest(
     comment,
     permits: mayPropose,
     isThorough: true,
+    ownSchemas,
     warn: say,
   });
   // Their advice would be to propose.
   const rejections = found
     .filter(({ error }) => error.code !== "approval_required")
-    .map(({ subject, error: { hint: _, ...error } }) => ({ subject, error }));
+    .map(({ subject, error: { code, subcode, detail } }) => ({
+      subject,
+      error: { code, detail, ...(subcode && { subcode }) },
+    }));
   if (groups.length > 1) {
     const error = { code: "too_large", detail: sizeLimit };
     rejections.push({ subject: "proposing the changes", error });
@@ -482,12 +483,15 @@ async function execute(
       override,
       permits,
       isThorough: dryRun === true,
+      ownSchemas,
     });
     groups = checked.groups;
     const count = groups.length;
 
     for (const warning of checked.warnings) say(warning);
-    const [exit] = checked.rejections.map(({ subject, error }) => failWith(subject, error));
+    const [exit] = checked.rejections.map(({ subject, error }) =>
+      failWith(subject, withAdvice(error)),
+    );
     if (dryRun === true && count > 1)
       say(`The changes need ${count} transactions, so the file would not be applied atomically.`);
     if (dryRun === true || exit !== undefined) {

@@ -1,10 +1,9 @@
 // Writes the steps of a plan, and reports the progress and the outcome.
 import { constants } from "node:os";
 import type { KeyholdClient, Result } from "../../../openapi/client/index.ts";
-import { exactJson } from "../../base/exact-json.ts";
 import type { Step } from "../../isomorphic/changes/plan.ts";
-import { expectationOf, partsOf, transactionOf, writeOf } from "../../isomorphic/changes/writes.ts";
-import { transactionWritesMax, valueBytesMax } from "../../machine/limits.ts";
+import type { Groups } from "../../isomorphic/changes/transactions.ts";
+import { expectationOf, transactionOf, writeOf } from "../../isomorphic/changes/writes.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import {
   type Failure,
@@ -31,44 +30,6 @@ type Writer = {
   readonly comment: string | undefined;
   readonly revisions: Map<string, number>;
 };
-
-/** The size of a value in the store. */
-export function storedBytes({
-  value,
-  contentType = "",
-}: {
-  readonly value?: unknown;
-  readonly contentType?: string;
-}): number {
-  if (value instanceof Uint8Array) return value.length;
-  return Buffer.byteLength(
-    typeof value === "string" && /^text\//i.test(contentType) ? value : exactJson.stringify(value),
-  );
-}
-
-/** The steps of each transaction, in writing order. */
-export type Groups = readonly (readonly Step[])[];
-
-/** Splits the steps, in order, into groups that each fit a transaction. */
-export function transactionsOf(steps: readonly Step[]): Groups {
-  return partsOf(steps, {
-    countMax: transactionWritesMax,
-    bytesMax: valueBytesMax,
-    bytesOf: ({ after }) => (after === undefined ? 0 : storedBytes(after)),
-    replacedBytesOf: ({ before }) => (before === undefined ? 0 : storedBytes(before)),
-  });
-}
-
-/** Whether the steps write `key` in the same transaction as `other`, or in an earlier one. */
-export type IsWrittenBy = (key: string, other: string) => boolean;
-
-export function writingOrderOf(groups: Groups): IsWrittenBy {
-  const indexes = new Map(
-    groups.flatMap((group, index) => group.map(({ key }) => [key, index] as const)),
-  );
-  return (key, other) =>
-    (indexes.get(key) ?? Number.POSITIVE_INFINITY) <= (indexes.get(other) ?? 0);
-}
 
 /**
  * Writes the steps with compare-and-set, and reports the outcome. Stops at the first failure, or at

@@ -2,7 +2,7 @@
 import { at } from "../../base/assert.ts";
 import { exactJson } from "../../base/exact-json.ts";
 import { policiesMax } from "../../machine/limits.ts";
-import { type Policy, parsePolicy } from "../../machine/policies.ts";
+import { type Policy, parsePolicy, removedProtections } from "../../machine/policies.ts";
 import { governs, policyScope, stagedRoot } from "../../machine/rule-keys.ts";
 import { type Content, changesMax } from "./writes.ts";
 
@@ -34,11 +34,20 @@ type WriteOptions = {
   readonly override?: string | undefined;
 };
 
-type KeyChange = {
+export type KeyChange = {
   readonly key: string;
   readonly before: Partial<Content> | undefined;
   readonly after: Partial<Content> | undefined;
 };
+
+/** Such as `approval from _policies/prod/`, for each overwritten policy that loses a protection. */
+export function weakenedPolicies(changes: readonly KeyChange[]): readonly string[] {
+  return changes.flatMap(({ key, before, after }) => {
+    if (after === undefined || policyScope(key) === undefined) return [];
+    const removed = removedProtections(policyIn(before), policyIn(after));
+    return removed.length === 0 ? [] : [`${removed.join(" and ")} from ${key}`];
+  });
+}
 
 /**
  * Why the transactions cannot be written beside the `stored` policies. A node's check sees one policy

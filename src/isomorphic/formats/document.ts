@@ -3,7 +3,16 @@ import { nestsBeyond } from "../../base/nesting.ts";
 import type { Result } from "../../base/result.ts";
 import { bytesOfBase64, kindOf, storeReaders } from "./other-stores.ts";
 import { attempt, parseFile, syntaxes } from "./parse.ts";
-import { depthMax, type Fields, FormatError, isFields, type Typed, type Warn } from "./reading.ts";
+import {
+  depthMax,
+  type Fields,
+  FormatError,
+  flagNames,
+  isFields,
+  type OptionNames,
+  type Typed,
+  type Warn,
+} from "./reading.ts";
 import { utf8Of } from "./text.ts";
 
 /** The values of `--format`. */
@@ -18,6 +27,8 @@ export type Document = {
   readonly entries: ReadonlyMap<string, Typed>;
   /** True for an export without `format: 2`, which has 1 where the store has 1.0. */
   readonly hasRespelledNumbers?: boolean;
+  /** True for a format that has no numbers or booleans. See `withStoredTypes`. */
+  readonly hasOnlyText?: boolean | undefined;
 };
 
 export type DocumentOptions = {
@@ -31,6 +42,8 @@ export type DocumentOptions = {
   /** With `flatten`, leaves a map whole if one of its names cannot be a segment of a key. */
   readonly keepNames?: boolean | undefined;
   readonly warn: Warn;
+  /** Default: the flags of the CLI. */
+  readonly optionNames?: OptionNames;
 };
 
 /**
@@ -41,34 +54,45 @@ export function readDocument(
   content: Uint8Array | string,
   options: DocumentOptions,
 ): Result<Document, string> {
-  const { name, format, warn } = options;
+  const { name, format, warn, optionNames } = options;
   const isJson = format === "consul" || format === "etcd";
   const parsed = parseFile(content, {
     name,
     syntax: isJson ? "json" : format === "configmap" ? "yaml" : format,
     warn,
+    optionNames,
   });
   if (!parsed.ok) return parsed;
   return attempt(() => {
-    const { hasKeyNames, ...document } = documentOf(choose(parsed.value, options), options);
+    const { syntax, documents } = parsed.value;
+    const chosen = choose(documents, options);
+    const { hasKeyNames, ...read } = documentOf(chosen, options);
+    const hasOnlyText =
+      ["env", "ini", "properties"].includes(syntax) || kindOf(chosen) === "ConfigMap";
+    const document = hasOnlyText ? { ...read, hasOnlyText } : read;
     return options.flatten === true
       ? { ...document, entries: flattened(document.entries, options, hasKeyNames) }
       : document;
   });
 }
 
-function choose(parsed: readonly unknown[], { document, warn }: DocumentOptions): unknown {
+function choose(
+  parsed: readonly unknown[],
+  { document, warn, optionNames = flagNames }: DocumentOptions,
+): unknown {
   // `kubectl get -o yaml` wraps several objects in a List.
   const all = parsed.flatMap((one) =>
     isFields(one) && /^(?:ConfigMap)?List$/.test(String(kindOf(one))) ? one["items"] : [one],
   );
   const count = all.length === 1 ? "1 document" : `${all.length} documents`;
   if (document !== undefined && document > all.length)
-    throw new FormatError(`has ${count}, so --document ${document} is too high`);
+    throw new FormatError(`has ${count}, so ${optionNames.document} ${document} is too high`);
   if (document !== undefined || all.length < 2) return all[(document ?? 1) - 1];
   const configMaps = all.filter((one) => kindOf(one) === "ConfigMap");
   if (configMaps.length !== 1)
-    throw new FormatError(`has ${count}. Choose one with --document, from 1 to ${all.length}`);
+    throw new FormatError(
+      `has ${count}. Choose one with ${optionNames.document}, from 1 to ${all.length}`,
+    );
   warn(`has ${count}, and only its ConfigMap was read`);
   return configMaps[0];
 }
@@ -76,18 +100,20 @@ function choose(parsed: readonly unknown[], { document, warn }: DocumentOptions)
 /** `hasKeyNames` is true for the output of a store, whose names are keys and not a structure. */
 function documentOf(
   parsed: unknown,
-  { format, warn }: DocumentOptions,
+  { format, warn, optionNames = flagNames }: DocumentOptions,
 ): Document & { readonly hasKeyNames: boolean } {
   for (const [name, read] of Object.entries(storeReaders)) {
     const entries = read(parsed, warn);
     if (entries !== undefined)
       return { exportedFrom: undefined, entries: typedEntries(entries), hasKeyNames: true };
     if (format === name)
-      throw new FormatError(`does not have the structure that --format ${format} expects`);
+      throw new FormatError(
+        `does not have the structure that ${optionNames.format} ${format} expects`,
+      );
   }
   if (!isFields(parsed)) {
     throw new FormatError(
-      `contains no keys: expected a map such as {app/theme: dark}. For another format, pass --format with one of: ${fileFormats.join(", ")}`,
+      `contains no keys: expected a map such as {app/theme: dark}. For another format, set ${optionNames.format} to one of: ${fileFormats.join(", ")}`,
     );
   }
   return isExport(parsed)
@@ -178,11 +204,11 @@ const notSegment = /^\.\.?$|[/\p{Cc}\p{Surrogate}]/u;
  */
 function flattened(
   entries: ReadonlyMap<string, Typed>,
-  { keepNames, warn }: DocumentOptions,
+  { keepNames, warn, optionNames = flagNames }: DocumentOptions,
   hasKeyNames: boolean,
 ): ReadonlyMap<string, Typed> {
   const leaves = new Map<string, Typed>();
-  const split = "which export --nested splits at each slash";
+  const split = "which a nested export splits at each slash";
   const add = (key: string, typed: Typed) => {
     const fields = isFields(typed.value) ? Object.entries(typed.value) : [];
     if (fields.length === 0 || (keepNames && fields.some(([name]) => notSegment.test(name)))) {
@@ -192,7 +218,9 @@ function flattened(
     }
     for (const [name, value] of fields) {
       if (name.includes("/"))
-        warn(`has the name ${name} in ${key}, ${split}. With --keep-names, ${key} stays one value`);
+        warn(
+          `has the name ${name} in ${key}, ${split}. With ${optionNames.keepNames}, ${key} stays one value`,
+        );
       add(`${key}/${name}`, { value });
     }
   };

@@ -3,7 +3,7 @@ import { parseDotenv } from "./dotenv.ts";
 import { parseIni } from "./ini.ts";
 import { parseJson } from "./json.ts";
 import { decodeProperties, parseProperties } from "./properties.ts";
-import { exportHeading, FormatError, type Warn } from "./reading.ts";
+import { exportHeading, FormatError, flagNames, type OptionNames, type Warn } from "./reading.ts";
 import { decodeText } from "./text.ts";
 import { parseToml } from "./toml.ts";
 import { parseYaml } from "./yaml.ts";
@@ -18,6 +18,8 @@ export type ParseOptions = {
   readonly syntax?: Syntax | undefined;
   /** Receives warnings. Like errors, they continue a sentence that starts with the file's name. */
   readonly warn: Warn;
+  /** Default: the flags of the CLI. */
+  readonly optionNames?: OptionNames | undefined;
 };
 
 const parsers: Readonly<Record<Syntax, (text: string, warn: Warn) => readonly unknown[]>> = {
@@ -29,11 +31,13 @@ const parsers: Readonly<Record<Syntax, (text: string, warn: Warn) => readonly un
   properties: (text) => [parseProperties(text)],
 };
 
-/** Parses a file into its non-empty documents, as JSON values. Only YAML can have more than one. */
+/** The non-empty documents of a file, as JSON values. Only YAML can have more than one. */
+export type Parsed = { readonly syntax: Syntax; readonly documents: readonly unknown[] };
+
 export function parseFile(
   content: Uint8Array | string,
   options: ParseOptions,
-): Result<readonly unknown[], string> {
+): Result<Parsed, string> {
   const isProperties = (options.syntax ?? extensionOf(options.name)) === "properties";
   const decode = isProperties ? decodeProperties : decodeText;
   const decoded = typeof content === "string" ? ok(content) : decode(content);
@@ -43,9 +47,9 @@ export function parseFile(
     const conflict = /^<{7} .*\n/m.exec(text);
     if (conflict !== null && /^>{7} /m.test(text))
       throw new FormatError("has merge conflict markers. Resolve the conflict first");
-    return parsers[options.syntax ?? syntaxOf(options.name, text)](text, options.warn).filter(
-      (document) => document !== null,
-    );
+    const syntax = options.syntax ?? syntaxOf(options, text);
+    const documents = parsers[syntax](text, options.warn).filter((document) => document !== null);
+    return { syntax, documents };
   });
   if (parsed.ok) return parsed;
   if (/^\s*```/.test(text))
@@ -77,7 +81,7 @@ function extensionOf(path: string): string {
   return /\.([^.]+)$/.exec(nameOf(path))?.[1] ?? "";
 }
 
-function syntaxOf(path: string, text: string): Syntax {
+function syntaxOf({ name: path, optionNames = flagNames }: ParseOptions, text: string): Syntax {
   const [name, extension] = [nameOf(path), extensionOf(path)];
   // An export can be saved under any name.
   if (exportHeading.test(text)) return "yaml";
@@ -91,7 +95,7 @@ function syntaxOf(path: string, text: string): Syntax {
   if ((isSection || isInclude) && /^(?:cfg|cnf|conf)$/.test(extension)) return "ini";
   if (!isJsonName && !isYamlName && (isSection || /^(?:export +)?[\w.-]+ *=/.test(firstLine))) {
     throw new FormatError(
-      `has no file extension that tells its format. Pass --format with one of: ${syntaxes.join(", ")}`,
+      `has no file extension that tells its format. Set ${optionNames.format} to one of: ${syntaxes.join(", ")}`,
     );
   }
   if (!/^\s*(?:[[{]|\/[/*])/.test(text)) return "yaml";

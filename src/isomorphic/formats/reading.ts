@@ -18,6 +18,19 @@ export class FormatError extends Error {
 /** Reports something that other readers treat differently. No text of a value is lost by it. */
 export type Warn = (message: string) => void;
 
+/** What a message calls the options for reading a file. */
+export type OptionNames = {
+  readonly format: string;
+  readonly document: string;
+  readonly keepNames: string;
+};
+
+export const flagNames: OptionNames = {
+  format: "--format",
+  document: "--document",
+  keepNames: "--keep-names",
+};
+
 /** A parsed map. */
 export type Fields = { readonly [name: string]: unknown };
 

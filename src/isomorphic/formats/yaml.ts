@@ -229,7 +229,7 @@ class Converter {
 
   /** A number is not quoted, because it may be a PIN. */
   #where({ source = "", range }: Scalar): string {
-    return `has ${olderBoolean.test(source) ? source : "a number"} in line ${this.#lineAt(range?.[0] ?? 0)}`;
+    return `has ${olderBoolean.test(source) ? "a word such as yes or off" : "a number"} in line ${this.#lineAt(range?.[0] ?? 0)}`;
   }
 
   #error(

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { planFile } from "../../../../src/cli/documents/planned.ts";
-import { transactionsOf, writeSteps } from "../../../../src/cli/documents/write-steps.ts";
+import { writeSteps } from "../../../../src/cli/documents/write-steps.ts";
+import { transactionsOf } from "../../../../src/isomorphic/changes/transactions.ts";
 
 let printed = "";
 

@@ -159,7 +159,8 @@ test.each([
         if (hasInvalidKey) return;
 
         const { bytes } = exported(items, { format, layout: "nested" });
-        const back = bytes && parseFile(bytes, { name: `a.${format}`, warn: () => {} }).value[0];
+        const back =
+          bytes && parseFile(bytes, { name: `a.${format}`, warn: () => {} }).value.documents[0];
         if (reported.length > 0)
           return void expect(structureOf(back)).not.toEqual(structureOf(document));
         expect(structureOf(back)).toEqual(structureOf(document));

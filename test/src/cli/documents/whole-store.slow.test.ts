@@ -4,13 +4,14 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
 import { splitIntoParts } from "../../../../src/base/parts.ts";
-import { checkTransactions } from "../../../../src/cli/documents/check-transactions.ts";
-import { transactionsOf } from "../../../../src/cli/documents/write-steps.ts";
+import { ownSchemas } from "../../../../src/cli/documents/own-schemas.ts";
+import { checkTransactions } from "../../../../src/isomorphic/changes/check-transactions.ts";
 import {
   policyCountError,
   resumedTransactions,
   withPoliciesAfterKeys,
 } from "../../../../src/isomorphic/changes/reserved-keys.ts";
+import { transactionsOf } from "../../../../src/isomorphic/changes/transactions.ts";
 import { importWarnings } from "../../../../src/isomorphic/formats/export.ts";
 import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";
@@ -232,7 +233,11 @@ test.each([
     after: { value },
   }));
   const groups = withPoliciesAfterKeys(steps, transactionsOf, {});
-  const checked = await checkTransactions(client, steps, { groups, permits: () => true });
+  const checked = await checkTransactions(client, steps, {
+    groups,
+    permits: () => true,
+    ownSchemas,
+  });
   expect(checked.rejections.map(({ subject }) => subject)).toEqual(subjects);
   expect([checked.groups, usage.mock.calls.length]).toEqual([groups, 1]);
 });
@@ -245,7 +250,11 @@ test("an invalid file is checked twice, however many policies it begins with", a
     ([key, value]) => ({ key, after: { value } }),
   );
   const groups = withPoliciesAfterKeys(steps, transactionsOf, {});
-  const checked = await checkTransactions(client, steps, { groups, permits: () => true });
+  const checked = await checkTransactions(client, steps, {
+    groups,
+    permits: () => true,
+    ownSchemas,
+  });
   expect(checked.rejections.map(({ subject }) => subject)).toEqual(["prod/169"]);
   expect([usage.mock.calls.length, await values()]).toEqual([2, []]);
 });
@@ -266,7 +275,11 @@ test("a file that a stored policy rejects is checked twice, unless it relaxes th
     ...Object.entries(many).map(([key, value]) => ({ key, after: { value } })),
   ];
   const groups = withPoliciesAfterKeys(steps, transactionsOf, {});
-  const checked = await checkTransactions(client, steps, { groups, permits: () => true });
+  const checked = await checkTransactions(client, steps, {
+    groups,
+    permits: () => true,
+    ownSchemas,
+  });
   expect(checked.rejections.map(({ subject }) => subject)).toEqual(["prod/"]);
   expect(usage).toHaveBeenCalledTimes(2);
 });
@@ -384,4 +397,13 @@ test("a file that cannot be checked against its own schema is not written", asyn
 test("an export warns from the first byte that an import would not read", () => {
   expect(importWarnings([{ key: "a" }], 64 * 2 ** 20)).toEqual([]);
   expect(importWarnings([], 64 * 2 ** 20 + 1)).toEqual([expect.stringContaining("64 MiB")]);
+});
+
+test("a file that has only text keeps the types of the values that it replaces", async () => {
+  const { config, write, values } = await startStore();
+  await unwrap(config.put("ON", true));
+  await unwrap(config.put("POOL", 50));
+  expect((await write("import", "POOL=50\n", "--format", "env")).status).toBe(0);
+  await write("apply", "NEW=1\nON=false\nPOOL=60\n", "--format", "env");
+  expect((await values()).map(({ value }) => value)).toEqual(["1", false, 60]);
 });

@@ -255,7 +255,7 @@ test.each([
   ["a.properties", "a=C:\\users", "invalid \\u escape"],
   ["a.properties", "a=1\n#---\na=2", "several documents"],
   ["a.properties", "<<<<<<< HEAD\na=1\n=======\na=2\n>>>>>>> b\n", "merge conflict"],
-  ["-", "A=1", "Pass --format"],
+  ["-", "A=1", "Set --format"],
   ["-", etcd({ kvs: [], more: true }), "without --limit"],
   ["a.env", Buffer.concat([Buffer.from("A=ö\nB="), Uint8Array.of(0xf6)]), "Save it as UTF-8"],
   ["a.env", Uint8Array.of(65, 61, 0xcf, 0xf0, 0xe8, 0xe2), "Save it as UTF-8"],

@@ -2,10 +2,7 @@
  * Predicts which writes the cluster would reject, without writing anything.
  */
 
-import type { KeyholdClient } from "../../../openapi/client/index.ts";
-import { defined } from "../../../openapi/client/options.ts";
-import type { Step } from "../../isomorphic/changes/plan.ts";
-import { policyCountError, policyIn, relaxes } from "../../isomorphic/changes/reserved-keys.ts";
+import { type KeyholdClient, pagesOf } from "../../../openapi/client/index.ts";
 import { commentBytesMax, nameBytesMax, valueBytesMax } from "../../machine/limits.ts";
 import { type Policy, removesProtection } from "../../machine/policies.ts";
 import {
@@ -16,14 +13,28 @@ import {
   schemaRoot,
   schemaScope,
 } from "../../machine/rule-keys.ts";
-import { withAdvice } from "../cluster/approval.ts";
-import { allItems } from "../cluster/session.ts";
-import type { Failure } from "../terminal/messages.ts";
-import { ownSchemaErrors, unchangedValueErrors } from "./own-schemas.ts";
-import { type Groups, type IsWrittenBy, storedBytes, writingOrderOf } from "./write-steps.ts";
+import type { Failure } from "./left-out.ts";
+import { type KeyChange, policyCountError, policyIn, relaxes } from "./reserved-keys.ts";
+import { type Groups, type IsWrittenBy, storedBytes, writingOrderOf } from "./transactions.ts";
+
+/** `verb` and `name` say which permission is missing. */
+type Refusal = Failure & { readonly verb?: string; readonly name?: string };
 
 /** An error that a write would get. */
-export type Rejection = { readonly subject: string; readonly error: Failure };
+export type Rejection = { readonly subject: string; readonly error: Refusal };
+
+type Rejections = Promise<readonly Rejection[]>;
+
+/** Checks values against schemas that are among the changes, which no node has yet. */
+export type OwnSchemas = {
+  readonly changedValues: (steps: readonly KeyChange[], isWrittenBy: IsWrittenBy) => Rejections;
+  /** The stored values that `steps` leave as they are, against the one that `schema` writes. */
+  readonly unchangedValues: (
+    client: KeyholdClient,
+    schema: KeyChange,
+    steps: readonly KeyChange[],
+  ) => Rejections;
+};
 
 /** Whether the caller may perform an action on a key. */
 export type Permits = (
@@ -36,15 +47,19 @@ export type Permits = (
  * schemas that the caller cannot see.
  */
 export type Prediction = {
-  readonly groups: Groups;
+  readonly groups: Groups<KeyChange>;
   readonly comment: string | undefined;
   readonly override?: string | undefined;
   readonly permits: Permits;
   readonly isThorough: boolean;
+  /** A browser cannot run a validator, so there only the write itself finds these errors. */
+  readonly ownSchemas?: OwnSchemas;
   readonly warn: (message: string) => void;
 };
 
 const checksAtOnce = 16;
+
+const bytesIn = (text: string): number => new TextEncoder().encode(text).length;
 
 /**
  * Returns the rejections that key names, sizes, permissions, policies, the storage quota and
@@ -58,9 +73,9 @@ export async function predict(
     const error = stepError(step, prediction.permits);
     return error === undefined ? [] : [{ subject: step.key, error }];
   });
-  if (Buffer.byteLength(prediction.comment ?? "") > commentBytesMax) {
+  if (bytesIn(prediction.comment ?? "") > commentBytesMax) {
     local.push({
-      subject: "--comment",
+      subject: "the comment",
       error: { code: "invalid_request", detail: `The limit is ${commentBytesMax} bytes.` },
     });
   }
@@ -74,28 +89,28 @@ export async function predict(
     policyErrors(client, rest),
     quotaErrors(client, steps),
     valueErrors(client, rest, isWrittenBy),
-    ownSchemaErrors(steps, isWrittenBy),
+    prediction.ownSchemas?.changedValues(steps, isWrittenBy) ?? [],
   ]);
   return [...local, ...remote.flat()];
 }
 
-function stepError({ key, before, after }: Step, permits: Permits): Failure | undefined {
+function stepError({ key, before, after }: KeyChange, permits: Permits): Refusal | undefined {
   const action = after === undefined ? "delete" : "write";
   if (
     key === "" ||
-    Buffer.byteLength(key) > nameBytesMax ||
+    bytesIn(key) > nameBytesMax ||
     /[^ -~\x80-\u{10ffff}]|\p{Cs}|(?:^|\/)\.\.?(?:\/|$)/u.test(key)
   ) {
     const detail = `A key must have 1 to ${nameBytesMax} bytes of UTF-8, no control characters, and no . or .. segment.`;
     return { code: "invalid_request", detail };
   }
   if (!permits(action, key))
-    return withAdvice({
+    return {
       code: "permission_denied",
       detail: `You lack the permission to ${action} this key.`,
       verb: action,
       name: key,
-    });
+    };
   const isWeakened =
     policyScope(key) !== undefined && removesProtection(policyIn(before), policyIn(after));
   if (isWeakened && !permits("manage", key))
@@ -104,7 +119,7 @@ function stepError({ key, before, after }: Step, permits: Permits): Failure | un
       detail:
         "You lack the permission to manage this key, which removing approval or masking requires.",
     };
-  const bytes = after === undefined ? 0 : storedBytes(after);
+  const bytes = storedBytes(after);
   if (bytes > valueBytesMax)
     return {
       code: "too_large",
@@ -113,13 +128,11 @@ function stepError({ key, before, after }: Step, permits: Permits): Failure | un
   return undefined;
 }
 
-function growthOf(steps: readonly Step[]): { readonly keys: number; readonly bytes: number } {
+function growthOf(steps: readonly KeyChange[]): { readonly keys: number; readonly bytes: number } {
   let [keys, bytes] = [0, 0];
   for (const { before, after } of steps) {
     keys += Number(after !== undefined) - Number(before !== undefined);
-    bytes +=
-      (after === undefined ? 0 : storedBytes(after)) -
-      (before === undefined ? 0 : storedBytes(before));
+    bytes += storedBytes(after) - storedBytes(before);
   }
   return { keys, bytes };
 }
@@ -148,7 +161,7 @@ async function policyErrors(
 const subjectOf = (policyPrefix: string): string => policyPrefix || "all keys";
 
 /** Whether the rejection is by a policy that one of the steps relaxes or deletes. */
-export function isByRelaxedPolicy({ subject }: Rejection, steps: readonly Step[]): boolean {
+export function isByRelaxedPolicy({ subject }: Rejection, steps: readonly KeyChange[]): boolean {
   return steps.some((step) => {
     const prefix = policyScope(step.key);
     return prefix !== undefined && subjectOf(prefix) === subject && relaxes(step, {});
@@ -166,11 +179,11 @@ type PolicyUsage = {
 function errorsUnder(
   { prefix, policy: stored, ...used }: PolicyUsage,
   { groups, comment, override, permits }: Prediction,
-): readonly Failure[] {
-  const errors = new Map<string, Failure>();
-  const add = (name: string, rule: string, fields: Failure & { readonly verb?: string }) => {
+): readonly Refusal[] {
+  const errors = new Map<string, Refusal>();
+  const add = (name: string, rule: string, fields: Omit<Refusal, "detail">) => {
     const detail = `The policy for this prefix ${rule}.`;
-    if (!errors.has(name)) errors.set(name, withAdvice({ ...fields, detail }));
+    if (!errors.has(name)) errors.set(name, { ...fields, detail });
   };
   let policy = stored;
   for (const group of groups) {
@@ -195,9 +208,13 @@ function errorsUnder(
       const limit = policy[`${unit}Max`];
       used[unit] += growth[unit];
       if (limit !== undefined && growth[unit] > 0 && used[unit] > limit)
-        add(unit, `allows ${limit} ${unit}, and the file would bring it to ${used[unit]} or more`, {
-          code: "prefix_full",
-        });
+        add(
+          unit,
+          `allows ${limit} ${unit}, and the changes would bring it to ${used[unit]} or more`,
+          {
+            code: "prefix_full",
+          },
+        );
     }
 
     const change = group.find(({ key }) => policyScope(key) === prefix);
@@ -212,13 +229,13 @@ function errorsUnder(
  */
 async function quotaErrors(
   client: KeyholdClient,
-  steps: readonly Step[],
+  steps: readonly KeyChange[],
 ): Promise<readonly Rejection[]> {
   const status = await client.cluster.status();
   const { bytes } = growthOf(steps);
   if (!status.ok || bytes <= 0 || status.value.stateBytes + bytes <= status.value.stateBytesMax)
     return [];
-  const detail = `The store uses ${status.value.stateBytes} of ${status.value.stateBytesMax} bytes, and the file adds ${bytes}.`;
+  const detail = `The store uses ${status.value.stateBytes} of ${status.value.stateBytesMax} bytes, and the changes add ${bytes}.`;
   return [{ subject: "storage quota", error: { code: "quota_exceeded", detail } }];
 }
 
@@ -227,6 +244,7 @@ async function valueErrors(
   prediction: Prediction,
   isWrittenBy: IsWrittenBy,
 ): Promise<readonly Rejection[]> {
+  const { ownSchemas } = prediction;
   const rejections: Rejection[] = [];
   const queue = (await stepsToCheck(client, prediction, isWrittenBy)).values();
   let hasFailed = false;
@@ -236,7 +254,7 @@ async function valueErrors(
       const checked = await client.config.check(
         key,
         after?.value,
-        defined({ contentType: after?.contentType }),
+        after?.contentType === undefined ? {} : { contentType: after.contentType },
       );
       if (hasFailed) return;
       if (checked.ok) {
@@ -252,7 +270,9 @@ async function valueErrors(
       if (lasting.length === found.length) rejections.push({ subject: key, error });
       // An error lists only the first few violations, so others may last.
       else if (lasting.length === 0 && schemaScope(key) !== undefined)
-        rejections.push(...(await unchangedValueErrors(client, step, prediction.groups.flat())));
+        rejections.push(
+          ...((await ownSchemas?.unchangedValues(client, step, prediction.groups.flat())) ?? []),
+        );
       else {
         for (const { key: subject, prefix, path, message } of lasting) {
           const detail = `By the schema for "${prefix}", ${path || "the value"} ${message}.`;
@@ -277,20 +297,12 @@ async function stepsToCheck(
   client: KeyholdClient,
   { groups, permits, isThorough }: Prediction,
   isWrittenBy: IsWrittenBy,
-): Promise<readonly Step[]> {
+): Promise<readonly KeyChange[]> {
   const puts = groups.flat().filter(({ after }) => after !== undefined);
-  const listed = permits("read", schemaRoot)
-    ? await allItems((next) =>
-        client.config.list({ prefix: schemaRoot, keysOnly: true, limit: 1000, ...next }),
-      )
-    : undefined;
-  const prefixes = listed?.ok
-    ? listed.value.items.map(({ key }) => key.slice(schemaRoot.length))
-    : isThorough
-      ? [""]
-      : [];
+  const listed = permits("read", schemaRoot) ? await schemaPrefixes(client) : undefined;
+  const prefixes = listed ?? (isThorough ? [""] : []);
   // A node can be set to a lower limit on values, which the largest value reveals.
-  const sizes = puts.map(({ after }) => storedBytes(after ?? {}));
+  const sizes = puts.map(({ after }) => storedBytes(after));
   const largest = sizes.indexOf(sizes.reduce((a, b) => Math.max(a, b), 0));
   return puts.filter(
     ({ key, after }, index) =>
@@ -301,4 +313,15 @@ async function stepsToCheck(
         (prefix) => governs("schema", prefix, key) && !isWrittenBy(schemaRoot + prefix, key),
       ),
   );
+}
+
+async function schemaPrefixes(client: KeyholdClient): Promise<readonly string[] | undefined> {
+  const prefixes: string[] = [];
+  for await (const page of pagesOf((next) =>
+    client.config.list({ prefix: schemaRoot, keysOnly: true, limit: 1000, ...next }),
+  )) {
+    if (!page.ok) return undefined;
+    prefixes.push(...page.value.items.map(({ key }) => key.slice(schemaRoot.length)));
+  }
+  return prefixes;
 }

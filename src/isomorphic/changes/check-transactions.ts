@@ -1,12 +1,11 @@
 /** Chooses the transactions of a plan, by predicting what the cluster would reject. */
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
-import type { Step } from "../../isomorphic/changes/plan.ts";
-import { resumedTransactions } from "../../isomorphic/changes/reserved-keys.ts";
 import { isByRelaxedPolicy, type Prediction, predict, type Rejection } from "./predict.ts";
-import { type Groups, transactionsOf } from "./write-steps.ts";
+import { type KeyChange, resumedTransactions } from "./reserved-keys.ts";
+import { type Groups, transactionsOf } from "./transactions.ts";
 
-type Checked = {
-  readonly groups: Groups;
+type Checked<One> = {
+  readonly groups: Groups<One>;
   readonly rejections: readonly Rejection[];
   readonly warnings: readonly string[];
 };
@@ -15,12 +14,12 @@ type Checked = {
  * Checks `planned.groups`. A plan does not show whether it is the rest of an interrupted run, so if
  * they would be rejected, it also tries the transactions that such a run could have left.
  */
-export async function checkTransactions(
+export async function checkTransactions<One extends KeyChange>(
   client: KeyholdClient,
-  steps: readonly Step[],
-  planned: Omit<Prediction, "warn">,
-): Promise<Checked> {
-  const check = async (groups: Groups): Promise<Checked> => {
+  steps: readonly One[],
+  planned: Omit<Prediction, "warn" | "groups"> & { readonly groups: Groups<One> },
+): Promise<Checked<One>> {
+  const check = async (groups: Groups<One>): Promise<Checked<One>> => {
     const warnings: string[] = [];
     const warn = (message: string) => warnings.push(message);
     return { groups, warnings, rejections: await predict(client, { ...planned, groups, warn }) };
