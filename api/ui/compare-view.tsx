@@ -1,12 +1,14 @@
 import { useEffect, useState } from "preact/hooks";
 import { withMovedReferences } from "../../openapi/client/config/references.ts";
-import { ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/base/result.ts";
 import type { LeftOut } from "../../src/isomorphic/changes/left-out.ts";
 import { planOf } from "../../src/isomorphic/changes/plan.ts";
+import { copyMistake } from "../../src/isomorphic/changes/prefixes.ts";
 import { type Change, isSameAsShown, type Outcome, readPrefix } from "./changes/changes.ts";
 import { ContentDiff, Excerpt } from "./changes/diff.tsx";
 import { LeftOutList } from "./changes/left-out.tsx";
 import { OutcomeNotice } from "./changes/outcome.tsx";
+import { client } from "./cluster.ts";
 import { Badge, Loading } from "./design/labels.tsx";
 import { lazy } from "./design/lazy.tsx";
 import { Action } from "./design/permitted.tsx";
@@ -102,10 +104,7 @@ function Comparison(props: {
   if (found === undefined) return <Loading />;
   if (!found.ok) return <Problem text={found.error} />;
   const { changes, equal } = found.value;
-  if (changes.length === 0)
-    return (
-      <Empty>{equal === 0 ? "Neither prefix has keys." : "The two prefixes are equal."}</Empty>
-    );
+  if (changes.length === 0) return <Empty>The two prefixes are equal.</Empty>;
   const toggle = (change: Change) => {
     const next = new Set(chosen);
     if (!next.delete(change)) next.add(change);
@@ -167,7 +166,7 @@ function Comparison(props: {
       )}
       {isConfirming && (
         <SaveDialog
-          changes={changes.filter((change) => chosen.has(change))}
+          changes={deletesLast(changes.filter((change) => chosen.has(change)))}
           skipsPending
           copy={{ source, target }}
           onDone={onDone}
@@ -176,6 +175,11 @@ function Comparison(props: {
       )}
     </>
   );
+}
+
+/** If a copy of several transactions fails, a renamed key must still have its old name. */
+function deletesLast(changes: readonly Change[]): readonly Change[] {
+  return [...changes.filter(({ after }) => after), ...changes.filter(({ after }) => !after)];
 }
 
 function Difference(props: {
@@ -206,8 +210,8 @@ function Difference(props: {
             <Text text={name || key} />
           </label>
         </th>
-        <td>{before ? cell(0) : <span class="soft">Not set</span>}</td>
-        <td>{after ? cell(1) : <Badge tone="bad">copying deletes it</Badge>}</td>
+        <td data-label="Current">{before ? cell(0) : <span class="soft">Not set</span>}</td>
+        <td data-label="New">{after ? cell(1) : <Badge tone="bad">copying deletes it</Badge>}</td>
         <td>
           <button
             type="button"
@@ -242,8 +246,13 @@ export async function differences(
   source: string,
   target: string,
 ): Promise<Result<Differences, string>> {
+  const mistake = await copyMistake(client, { from: source, to: target, target, isPrefix: true });
+  if (!mistake.ok) return err(`Cannot list ${target}: ${mistake.error.detail}`);
+  if (mistake.value !== undefined) return err(`Cannot compare: ${mistake.value}.`);
   const from = await readPrefix(source);
   if (!from.ok) return from;
+  // Copying from it could only delete every key of the target.
+  if (from.value.items.length === 0) return err(`There are no keys under ${source}.`);
   const to = await readPrefix(target, from.value.revision);
   if (!to.ok) return to;
 

@@ -212,8 +212,12 @@ function overflows({ scrollHeight, clientHeight }: Element): boolean {
  * or to the view if that is gone too.
  */
 export function restoreFocus(opener?: Element | null): void {
+  const offer = (next: Element | null | undefined) => {
+    if (document.activeElement === document.body) (next as HTMLElement | null)?.focus();
+  };
   setTimeout(() => {
-    for (const next of [opener, document.getElementById("main")])
-      if (document.activeElement === document.body) (next as HTMLElement | null)?.focus();
+    offer(opener);
+    // A form and its question are removed together, and either one's opener may remain.
+    setTimeout(() => offer(document.getElementById("main")));
   });
 }

@@ -21,8 +21,9 @@ const inView = signal<readonly { readonly loss: Loss }[]>([]);
 const requests = signal(0);
 /** Whether there are changes in the draft, which outlives a view. */
 export const hasDraft = signal(false);
+export const hasEdits = computed(() => inView.value.length > 0);
 /** Whether the view has edits, or a request whose outcome it must still show. */
-export const isViewInUse = computed(() => inView.value.length > 0 || requests.value > 0);
+export const isViewInUse = computed(() => hasEdits.value || requests.value > 0);
 
 type Question = Loss & { readonly onYes: () => void; readonly onNo: () => void };
 export const question = signal<Question | undefined>(undefined);

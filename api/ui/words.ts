@@ -79,6 +79,6 @@ export function failedWrite(
 }
 
 /** Whether a failed write may still have been applied. */
-function isUnknown({ code }: { readonly code: string }): boolean {
+export function isUnknown({ code }: { readonly code: string }): boolean {
   return code === "outcome_unknown" || code === "aborted" || code === "bad_response";
 }

@@ -62,6 +62,7 @@ export function Decision(
       action={action}
       tone={discards ? "danger" : "primary"}
       isDisabled={news !== undefined || isClosed}
+      isEdited={reason !== "" && !isClosed && news === undefined}
       onConfirm={decide}
       onCancel={onCancel}
       notes={

@@ -13,7 +13,8 @@ import { client } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { pretty } from "../json-text.ts";
 import { hasDraft } from "../unsaved.ts";
-import { count, failedWrite } from "../words.ts";
+import { count, failedWrite, isUnknown } from "../words.ts";
+import { sendOnce, type WriteError } from "./send-once.ts";
 
 export type Content = Pick<ConfigItem, "value" | "contentType">;
 
@@ -23,8 +24,11 @@ export type Change = Omit<PlannedWrite, "before" | "after"> & {
   readonly after: Content | undefined;
 };
 
-/** `mixed`: of several transactions, the first were saved and the rest proposed. */
-export type Outcome = "saved" | "proposed" | "mixed";
+/**
+ * `mixed`: of several transactions, the first were saved and the rest proposed. Any other outcome
+ * has its own sentence.
+ */
+export type Outcome = "saved" | "proposed" | "mixed" | { readonly text: string };
 
 export const stagedRoot = "_staged/";
 
@@ -63,13 +67,20 @@ export function isSame(a: Content, b: Content): boolean {
   return a.contentType === b.contentType && isSameAsShown(a.value, b.value);
 }
 
-/** Why a write failed. `needsApproval`: it needs an approval that the page did not know of. */
-export type Failure = { readonly text: string; readonly needsApproval: boolean };
+/** Why a write failed. */
+export type Failure = {
+  readonly text: string;
+  /** It needs an approval that the page did not know of. */
+  readonly needsApproval: boolean;
+  /** It may have been applied. */
+  readonly isUnknown?: boolean;
+};
 
-export function failureOf(error: { readonly code: string; readonly detail: string }): Failure {
+export function failureOf(error: WriteError): Failure {
   const needsApproval = error.code === "approval_required";
   const advice = "Nothing was written: this change needs approval. You can propose it.";
-  return { text: needsApproval ? advice : failedWrite(error), needsApproval };
+  const text = needsApproval ? advice : failedWrite(error);
+  return { text, needsApproval, isUnknown: isUnknown(error) };
 }
 
 /** The write option that skips approval, with its reason. */
@@ -81,7 +92,10 @@ export async function save(
   comment: string,
   override: Override | undefined,
 ): Promise<Result<Outcome, Failure>> {
-  const done = await client.config.transact(transactionOf(changes, comment || undefined), override);
+  const transaction = transactionOf(changes, comment || undefined);
+  const done = await sendOnce([transaction, override], (named) =>
+    client.config.transact(transaction, { ...override, ...named }),
+  );
   if (!done.ok) return err(failureOf(done.error));
   const { unmet } = done.value;
   return unmet === null
@@ -89,18 +103,24 @@ export async function save(
     : err({ text: conflict(changes[unmet]), needsApproval: false });
 }
 
-/** Proposes all changes as one change request, or as the new contents of `amends`. */
+/** What a proposal has besides its changes: the request that it amends, or a rollout of its own. */
+export type Proposing =
+  { readonly request: ChangeRecord; readonly keepRollout: boolean } | Pick<ChangeRecord, "rollout">;
+
+/** Proposes all changes as one change request, or as the new contents of one. */
 export async function propose(
   changes: readonly Change[],
   comment: string,
-  amends?: { readonly request: ChangeRecord; readonly keepRollout: boolean },
+  how: Proposing = {},
 ): Promise<Result<Outcome, Failure>> {
   const proposed = changes.map(asProposedChange);
-  const options = comment ? { comment } : {};
   const { requests } = client.config;
-  const done = await (amends === undefined
-    ? requests.propose(proposed, options)
-    : requests.amend(amends.request, proposed, { ...options, keepRollout: amends.keepRollout }));
+  const done = await sendOnce([proposed, comment, how], (named) => {
+    const options = { ...named, ...(comment && { comment }) };
+    return "request" in how
+      ? requests.amend(how.request, proposed, { ...options, keepRollout: how.keepRollout })
+      : requests.propose(proposed, { ...options, ...how });
+  });
   return done.ok ? ok("proposed") : err(failureOf(done.error));
 }
 

@@ -48,7 +48,8 @@ export function KeyDiff(
   );
 }
 
-function Diff({
+/** The caller masks it. */
+export function Diff({
   before,
   after,
   labels,

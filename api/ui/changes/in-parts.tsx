@@ -42,7 +42,8 @@ export function useParts() {
 
 /** Describes work in parts that has ended early: by a `failure`, or else by the user's choice. */
 export function stoppedText(done: number, failure: string | undefined): string {
-  if (failure === undefined) return `Stopped after ${counted(done, "key")}.`;
+  if (failure === undefined)
+    return done === 0 ? "Stopped. Nothing was written." : `Stopped after ${counted(done, "key")}.`;
   return done === 0
     ? failure
     : `${counted(done, "key")} went through. The next part failed. ${failure}`;

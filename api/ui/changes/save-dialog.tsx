@@ -1,45 +1,34 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ChangeRecord, ConfigItem } from "../../../openapi/client/index.ts";
+import { ok } from "../../../src/base/result.ts";
 import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
-import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import {
-  lostProtection,
-  rulesLeftBehind,
-} from "../../../src/isomorphic/notices/rules-left-behind.ts";
+  weakenedPolicies,
+  withPoliciesAfterKeys,
+} from "../../../src/isomorphic/changes/reserved-keys.ts";
+import { transactionsOf } from "../../../src/isomorphic/changes/transactions.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
-import { schemaRoot } from "../../../src/machine/rule-keys.ts";
-import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
-import { mayRead } from "../design/permitted.tsx";
 import { Text } from "../design/text.tsx";
 import { Confirm, Problem } from "../parts.tsx";
-import { useUnsaved } from "../routing.ts";
-import { counted } from "../words.ts";
-import { type Change, type Outcome, propose, save } from "./changes.ts";
+import { count, counted } from "../words.ts";
+import { type Change, type Failure, type Outcome, propose, save } from "./changes.ts";
 import { KeyDiff } from "./diff.tsx";
+import { stoppedText } from "./in-parts.tsx";
 import { LeftOutList, proposeOthers, usePending } from "./left-out.tsx";
 import { actionOf, CommentField, useRoute } from "./protection.tsx";
 import { rolloutText } from "./rollout-text.ts";
+import { type Copy, check, readNewer, useAmended, useCopyChecks } from "./save-checks.ts";
 import { ChangeWarnings } from "./warnings.tsx";
 
-export type Copy = { readonly source: string; readonly target: string };
-
-export function inTransactions(changes: readonly Change[]): readonly (readonly Change[])[] {
-  return Array.from({ length: Math.ceil(changes.length / changesMax) }, (_, index) =>
-    changes.slice(index * changesMax, (index + 1) * changesMax),
-  );
-}
-
 /**
- * Shows the changes as one diff, and saves them with a comment, in one transaction for each
- * `changesMax` of them. If one needs approval, it proposes all as one change request. If a key
+ * Shows the changes as one diff, and saves them with a comment, in as few transactions as
+ * possible. If one needs approval, it proposes all as one change request. If a key
  * changed after it was loaded, the user first keeps or drops their change to it.
  */
 export function SaveDialog(props: {
   readonly changes: readonly Change[];
   readonly warnings?: readonly string[];
-  /** Replaces the division of the changes into transactions. */
-  readonly split?: typeof inTransactions;
   /** The two prefixes, if the changes copy keys. */
   readonly copy?: Copy | undefined;
   /** The change request whose changes these replace. */
@@ -48,34 +37,40 @@ export function SaveDialog(props: {
   readonly skipsPending?: boolean;
   /**
    * Called for each change that was saved or dropped, and with `next` for one that was kept over a
-   * newer value.
+   * newer value. With it, the user can also remove single changes.
    */
   readonly onReplace?: (change: Change, next?: Change) => void;
   readonly onDone: (outcome: Outcome, leftOut?: readonly LeftOut[]) => void;
   readonly onCancel: () => void;
 }) {
-  const { warnings = [], copy, amends, skipsPending, onReplace, onDone, onCancel } = props;
-  const initialComment = amends?.comment ?? "";
+  const { warnings = [], copy, skipsPending, onReplace, onDone, onCancel } = props;
+  const initialComment = props.amends?.comment ?? "";
   const [comment, setComment] = useState(initialComment);
   const [problem, setProblem] = useState<string>();
   const [changes, setChanges] = useState(props.changes);
   const [failures, setFailures] = useState(0);
-  const progress = useRef({ saved: 0, hasActed: false, outcomes: new Set<Outcome>() }).current;
+  const [progress] = useState({ saved: 0, hasActed: false, isStopping: false, isUnknown: false });
   const list = useRef<HTMLDivElement>(null);
-  const { split = inTransactions } = props;
-  const newer = useResponse(() => readNewer(split(changes)[0] ?? []), String(failures));
+  const route = useRoute(changes);
+  const options = { comment: comment || undefined, ...route.override };
+  const groups = useMemo(
+    () => withPoliciesAfterKeys(changes, transactionsOf, options),
+    [changes, comment === "", route.override === undefined],
+  );
+  const newer = useResponse(() => readNewer(groups[0] ?? []), String(failures));
   const rebased = (change: Change) =>
     newer?.has(change) ? { ...change, before: newer.get(change) } : change;
   const uncommented = changes.filter((change) => !change.comment);
-  const route = useRoute(changes);
-  const isChangeRequest = amends !== undefined || route.whyChangeRequest !== undefined;
+  const { amends, amendNews } = useAmended(props.amends, failures);
+  const rollout = props.amends?.rollout;
+  const isChangeRequest = props.amends !== undefined || route.whyChangeRequest !== undefined;
   const [keepRollout, setKeepRollout] = useState(true);
   const isSkipping = skipsPending === true && isChangeRequest;
   const pending = usePending(isSkipping ? changes.map(({ key }) => key) : [], failures);
   const included = changes.filter((change) => !pending.some(({ key }) => key === change.key));
   const conflicts = included.filter((change) => newer?.has(change));
   const { leftBehind, blocker } = useCopyChecks(included, copy);
-  useUnsaved(comment !== initialComment);
+  const weakened = weakenedPolicies(included.map(rebased));
   useEffect(() => {
     // The button that the user pressed is now disabled or gone.
     if (!progress.hasActed) return;
@@ -85,32 +80,58 @@ export function SaveDialog(props: {
     next?.focus();
   }, [conflicts.length]);
 
-  const saveAll = async () => {
-    progress.hasActed = true;
-    setProblem(undefined);
+  const fail = (failure: Failure) => {
+    progress.isUnknown = failure.isUnknown === true;
+    // A write that may have been applied would look like someone else's change.
+    if (!progress.isUnknown) setFailures(failures + 1);
+    setProblem(stoppedText(progress.saved, route.failed(failure)));
+  };
+  const proposeAll = async () => {
+    const outcome = progress.saved > 0 ? "mixed" : "proposed";
     if (isSkipping) {
       const proposed = await proposeOthers(included, { comment, leftOut: pending });
-      if (proposed.ok) return onDone("proposed", proposed.value);
-      setFailures(failures + 1);
-      return setProblem(proposed.error.text);
+      return proposed.ok ? onDone(outcome, proposed.value) : fail(proposed.error);
     }
+    const how = amends
+      ? { request: amends, keepRollout }
+      : keepRollout && rollout
+        ? { rollout }
+        : {};
+    const proposed = await propose(changes, comment, how);
+    if (!proposed.ok) return fail(proposed.error);
+    for (const change of changes) onReplace?.(change);
+    onDone(outcome);
+  };
+  const saveAll = async () => {
+    const isNew = groups.length > 1 && !progress.isUnknown;
+    const checked = isNew ? await check(changes, { ...options, groups }) : ok(groups);
+    if (!checked.ok) return fail(checked.error);
     let rest = changes;
-    for (const group of isChangeRequest ? [changes] : split(changes)) {
-      const saved = await (isChangeRequest
-        ? propose(group, comment, amends && { request: amends, keepRollout })
-        : save(group, comment, route.override));
-      if (!saved.ok) {
-        setFailures(failures + 1);
-        const earlier = `The first ${progress.saved} changes went through. The next transaction failed. `;
-        return setProblem((progress.saved === 0 ? "" : earlier) + route.failed(saved.error));
-      }
-      progress.outcomes.add(saved.value);
+    for (const group of checked.value) {
+      if (progress.isStopping) return setProblem(stoppedText(progress.saved, undefined));
+      const saved = await save(group, comment, route.override);
+      if (!saved.ok) return fail(saved.error);
+      progress.isUnknown = false;
       progress.saved += group.length;
       for (const change of group) onReplace?.(change);
       rest = rest.filter((change) => !group.includes(change));
-      if (rest.length === 0) return onDone(progress.outcomes.size > 1 ? "mixed" : saved.value);
-      setChanges(rest);
+      if (rest.length > 0) setChanges(rest);
     }
+    onDone("saved");
+  };
+  const send = () => {
+    Object.assign(progress, { hasActed: true, isStopping: false });
+    setProblem(undefined);
+    return isChangeRequest ? proposeAll() : saveAll();
+  };
+  const cancel = () => {
+    const { saved, isUnknown } = progress;
+    if (saved === 0 && !isUnknown) return onCancel();
+    const rest = isUnknown
+      ? "It is not known whether the last write was applied."
+      : "The others were not saved.";
+    const some = `Saved ${count(saved)} of ${counted(props.changes.length, "change")}. `;
+    onDone({ text: (saved === 0 ? "" : some) + rest });
   };
   const resolve = (change: Change, next?: Change) => {
     const rest = changes.flatMap((other) => (other === change ? (next ?? []) : other));
@@ -118,11 +139,12 @@ export function SaveDialog(props: {
     onReplace?.(change, next);
     setChanges(rest);
     setProblem(undefined);
-    if (rest.length > 0) return;
-    const [outcome] = progress.outcomes;
-    if (outcome === undefined) onCancel();
-    else onDone(progress.outcomes.size > 1 ? "mixed" : outcome);
+    if (rest.length === 0) cancel();
   };
+  const stop = () => {
+    progress.isStopping = true;
+  };
+  const isInParts = !isChangeRequest && groups.length > 1;
   const isOverride = route.override !== undefined;
   const denial = blocker ?? (isChangeRequest ? route.denial : undefined);
   return (
@@ -132,14 +154,18 @@ export function SaveDialog(props: {
           ? `${isChangeRequest ? "Propose" : "Save"} ${counted(included.length, "change")}?`
           : `Amend change request ${amends.id}?`
       }
-      action={amends ? "Amend" : actionOf(route, "Save")}
+      action={amends ? "Amend" : isChangeRequest ? "Propose" : actionOf(route, "Save")}
       tone={isOverride ? "danger" : "primary"}
       isDisabled={included.length === 0 || conflicts.length > 0 || denial !== undefined}
-      onConfirm={saveAll}
-      onCancel={onCancel}
+      isEdited={comment !== initialComment && progress.saved === 0}
+      {...(progress.saved > 0 && { dismissal: "Close" })}
+      onConfirm={send}
+      onStop={isInParts ? stop : undefined}
+      onCancel={cancel}
       notes={
         <>
           {denial !== undefined && <p class="notice caution">{denial}</p>}
+          {amendNews && <p class="notice caution">{amendNews}</p>}
           <LeftOutList leftOut={pending} />
           <ChangeWarnings
             changes={included.map(rebased)}
@@ -158,14 +184,20 @@ export function SaveDialog(props: {
       }
       fields={
         <>
-          {amends?.rollout && (
+          {rollout && (
             <label class="choice">
               <input
                 type="checkbox"
                 checked={keepRollout}
                 onChange={(event) => setKeepRollout(event.currentTarget.checked)}
               />
-              Keep the rollout. <Text text={rolloutText(amends.rollout)} />
+              Keep the rollout. <Text text={rolloutText(rollout)} />
+            </label>
+          )}
+          {weakened.length > 0 && (
+            <label class="choice">
+              <input type="checkbox" required />
+              <Text text={`Remove ${weakened.join(", ")}`} />
             </label>
           )}
           {uncommented.length > 0 && (
@@ -180,16 +212,19 @@ export function SaveDialog(props: {
               onInput={setComment}
             />
           )}
-          {amends === undefined && route.overrideField}
+          {props.amends === undefined && route.overrideField}
         </>
       }
     >
       <p class="soft">
         {isChangeRequest
           ? `${route.whyChangeRequest ?? ""} Another principal approves all of them or none.`
-          : changes.length > changesMax
-            ? `They are saved ${changesMax} at a time. If a transaction fails, the earlier ones remain.`
+          : isInParts
+            ? `They are saved in ${groups.length} transactions. If one fails or you stop, the earlier ones remain.`
             : "All are saved or none."}
+      </p>
+      <p class="soft" role="status">
+        {progress.saved > 0 && `Saved so far: ${counted(progress.saved, "change")}.`}
       </p>
       <div class="changes" ref={list}>
         {included.map((change) => (
@@ -200,11 +235,11 @@ export function SaveDialog(props: {
             labels={["Current", "New"]}
             key={change.key}
           >
-            {amends !== undefined && changes.length > 1 && (
+            {onReplace !== undefined && changes.length > 1 && (
               <button
                 type="button"
                 class="plain"
-                aria-label={`Remove ${change.key} from the request`}
+                aria-label={`Remove ${change.key} from the ${amends ? "request" : "draft"}`}
                 onClick={() => resolve(change)}
               >
                 Remove
@@ -228,40 +263,6 @@ export function SaveDialog(props: {
       </div>
     </Confirm>
   );
-}
-
-/** `blocker` says why the copy cannot be saved, also while that is still being checked. */
-function useCopyChecks(changes: readonly Change[], copy: Copy | undefined) {
-  const copies = changes.flatMap(({ key, after }) =>
-    copy && after ? { from: copy.source + key.slice(copy.target.length), to: key } : [],
-  );
-  const options = { mayListSchemas: mayRead("config", schemaRoot) };
-  const subject = JSON.stringify(copies);
-  const leftBehind = useResponse(() => rulesLeftBehind(client, copies, options), subject) ?? [];
-  const lost = useResponse(() => lostProtection(client, copies, { moves: false }), subject);
-  if (copies.length === 0) return { leftBehind, blocker: undefined };
-  if (lost === undefined) return { leftBehind, blocker: "Checking the destination's policies…" };
-  if (!lost.ok) return { leftBehind, blocker: `Reading the policies failed (${lost.error.code}).` };
-  return { leftBehind, blocker: lost.value && `${lost.value}.` };
-}
-
-/**
- * The current version for each change whose key is no longer as in `before`. An unreadable key is
- * left to the transaction.
- */
-async function readNewer(
-  changes: readonly Change[],
-): Promise<ReadonlyMap<Change, ConfigItem | undefined>> {
-  const newer = new Map<Change, ConfigItem | undefined>();
-  await Promise.all(
-    changes.map(async (change) => {
-      const read = await client.config.get(change.key);
-      if (!read.ok && read.error.code !== "key_not_found") return;
-      const current = read.ok ? read.value : undefined;
-      if (current?.modRevision !== change.before?.modRevision) newer.set(change, current);
-    }),
-  );
-  return newer;
 }
 
 function Conflict(props: {

@@ -1,6 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { client } from "../cluster.ts";
+import { isMasked } from "../design/sensitive.tsx";
 import { Text } from "../design/text.tsx";
 import { type Change, textOf } from "./changes.ts";
 import { useLeaseWarnings } from "./lease-warnings.tsx";
@@ -114,10 +115,13 @@ function useSyntaxWarnings(changes: readonly Change[]): readonly string[] {
       // The chunk cannot be loaded while the node is down, which the page already reports.
       const loaded = await import("./yaml-syntax.ts").catch(() => undefined);
       if (!isWanted || loaded === undefined) return;
-      const errors = texts.map(([key, text]) => [key, loaded.yamlSyntaxError(text)]);
+      const errors = texts.map(([key, text]) => [key, loaded.yamlSyntaxError(text)] as const);
       setWarnings(
+        // The parser's message can quote the text.
         errors.flatMap(([key, error]) =>
-          error === undefined ? [] : `${key} is not valid YAML: ${error}.`,
+          error === undefined
+            ? []
+            : `${key} is not valid YAML${isMasked(key) ? "" : `: ${error}`}.`,
         ),
       );
     }, 200);

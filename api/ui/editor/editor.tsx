@@ -3,13 +3,11 @@
  * common base, and writes nothing until the user chooses.
  */
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { merged, threeWay } from "../../../src/isomorphic/changes/three-way.ts";
+import { weakenedPolicies } from "../../../src/isomorphic/changes/reserved-keys.ts";
 import {
-  amending,
   type Change,
   type Content,
   draft,
@@ -19,15 +17,16 @@ import {
   setDrafted,
   textOf,
 } from "../changes/changes.ts";
-import { MergeTable } from "../changes/merge-table.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
+import { sendOnce } from "../changes/send-once.ts";
 import { ChangeWarnings } from "../changes/warnings.tsx";
 import { client } from "../cluster.ts";
 import { Busy, useBusy } from "../design/labels.tsx";
-import { isJson } from "../json-text.ts";
+import { Masked } from "../design/sensitive.tsx";
 import { notFound, readStored, type Stored } from "../keys/stored.ts";
 import { Problem, restoreFocus } from "../parts.tsx";
-import { useUnsaved } from "../routing.ts";
+import { confirmDiscard, useUnsaved } from "../unsaved.ts";
+import { type Base, ConflictView, parsed } from "./conflict.tsx";
 import { bodyOf, converted, type Input, inputOf, type Notation } from "./input.ts";
 import { useViolation } from "./use-violation.ts";
 import { ValueField } from "./value-field.tsx";
@@ -38,12 +37,6 @@ export const notations: Readonly<Record<Notation, string>> = {
   yaml: "JSON, written as YAML",
   text: "Plain text",
 };
-
-/** `theirs` was written after this edit started. It is undefined if the key was deleted. */
-type Conflict = { readonly theirs: Stored | undefined };
-
-/** The version that an edit started from. */
-type Base = Pick<Stored, "text" | "contentType" | "revision">;
 
 /**
  * An editor for `name`; `stored` undefined creates the key. It continues the key's change in the
@@ -56,9 +49,11 @@ export function Editor(props: {
   readonly info: ConfigItem | undefined;
   /** Whether the user is still choosing the name. */
   readonly isNew?: boolean;
+  /** Why the name cannot be used. */
+  readonly nameError?: string | undefined;
   readonly onDone: (outcome: Outcome | undefined) => void;
 }) {
-  const { name, stored, info, isNew, onDone } = props;
+  const { name, stored, info, isNew, nameError, onDone } = props;
   const leaseId = info?.leaseId ?? null;
   const [initial] = useState(() => initialState(stored, isNew ? undefined : draft.value.get(name)));
   const [base, setBase] = useState(initial.base);
@@ -71,7 +66,9 @@ export function Editor(props: {
   };
   const [comment, setComment] = useState(initial.comment);
   const [isBusy, run] = useBusy();
-  const [conflict, setConflict] = useState<Conflict>();
+  // `theirs` was written after this edit started. It is undefined if the key was deleted.
+  const [conflict, setConflict] = useState<{ readonly theirs: Stored | undefined }>();
+  const [overwrites, setOverwrites] = useState<string>();
   const [problem, setProblem] = useState<string>();
   const wantsJson = input.notation !== "text";
   const contentType = initial.contentType ?? (wantsJson ? "application/json" : "text/plain");
@@ -79,10 +76,21 @@ export function Editor(props: {
   const body = read.ok ? read.value.text : undefined;
   const violation = useViolation(name, body, contentType);
   const error = read.ok ? violation : input.text === "" ? undefined : read.error;
-  const isReady = read.ok && name !== "" && conflict === undefined;
+  const isReady = read.ok && name !== "" && nameError === undefined && conflict === undefined;
   const isEdited = input.text !== initial.input.text || comment !== initial.comment;
   useUnsaved(isEdited);
+  const form = useRef<HTMLFormElement>(null);
+  const latestText = useRef(input.text);
+  latestText.current = input.text;
   useEffect(() => {
+    // What was learned about one name does not hold for the next.
+    if (!isNew) return;
+    setBase(undefined);
+    setConflict(undefined);
+    setOverwrites(undefined);
+  }, [name]);
+  useEffect(() => {
+    form.current?.querySelector<HTMLElement>(".masked button")?.focus();
     // The Edit button returns with the render that removes the editor.
     const editButton = () => (isNew ? null : document.querySelector("article > header button"));
     return () => queueMicrotask(() => restoreFocus(editButton()));
@@ -103,70 +111,81 @@ export function Editor(props: {
   }, [name, base, info, body, contentType, comment]);
   const route = useRoute([change]);
   const isChangeRequest = route.whyChangeRequest !== undefined;
-  // A key of the request that is being amended can change only with the rest of it.
-  const isAmending = amending.value !== undefined && draft.value.has(name);
+  // The changes of a draft belong together, so one of its keys is saved only with the rest.
+  const isDrafted = draft.value.has(name);
   const isDenied = isChangeRequest && route.denial !== undefined;
   const addToDraft = () => {
     setDrafted(name, change);
     onDone(undefined);
   };
-  const finish = (outcome: Outcome) => {
-    setDrafted(name, undefined);
-    onDone(outcome);
+  const cancel = () => {
+    if (!isBusy) confirmDiscard(isEdited, () => onDone(undefined));
+  };
+  const finish = (outcome: "saved" | "proposed") => {
+    if (latestText.current === input.text) return onDone(outcome);
+    setOverwrites(undefined);
+    setProblem(`The value was ${outcome} without what you typed while you waited.`);
   };
 
   const save = async () => {
     if (!isReady || isDenied) return;
-    if (isAmending) return addToDraft();
+    if (isDrafted) return addToDraft();
     setProblem(undefined);
     if (isChangeRequest) {
       const proposed = await propose([change], comment);
-      if (proposed.ok) return finish(proposed.value);
+      if (proposed.ok) return finish("proposed");
       const now = await readStored(name);
       if (now.ok && now.value.revision !== base?.revision)
         return setConflict({ theirs: now.value });
       return setProblem(proposed.error.text);
     }
-    const written = await client.config.put(name, new TextEncoder().encode(body), {
+    const options = {
       contentType,
-      expect: base === undefined ? "absent" : { revision: base.revision },
+      expect: base === undefined ? ("absent" as const) : { revision: base.revision },
       ...(comment === "" ? {} : { comment }),
       ...(leaseId === null ? {} : { leaseId }),
       ...route.override,
-    });
-    if (written.ok) return finish("saved");
+    };
+    const written = await sendOnce([name, body, options], (named) =>
+      client.config.put(name, new TextEncoder().encode(body), { ...options, ...named }),
+    );
+    if (written.ok) {
+      setBase({ text: body, contentType, revision: written.value.modRevision });
+      return finish("saved");
+    }
     if (written.error.code !== "revision_mismatch")
       return setProblem(route.failed(failureOf(written.error)));
     const now = await readStored(name);
     if (!now.ok && now.error !== notFound)
-      return setProblem(
-        `Nothing was written: the key changed while you were editing. ${now.error}`,
-      );
+      return setProblem(`Nothing was written: the key has another version. ${now.error}`);
     setConflict({ theirs: now.ok ? now.value : undefined });
   };
 
   return (
     <form
       class="editor"
+      ref={form}
       onSubmit={(event) => {
         event.preventDefault();
         run(save);
       }}
       onKeyDown={(event) => {
         // Escape must not discard what was typed.
-        if (event.key === "Escape" && !isEdited) onDone(undefined);
+        if (event.key === "Escape" && !isEdited) cancel();
         if (event.key === "Enter" && (event.ctrlKey || event.metaKey))
           event.currentTarget.requestSubmit();
       }}
     >
       {conflict !== undefined && (
         <ConflictView
+          name={name}
           base={base}
           theirs={conflict.theirs}
           yours={body ?? input.text}
-          onTake={(taken) => {
+          onResolve={(resolution) => {
             setBase(conflict.theirs);
-            if (taken !== undefined) replace(inputOf(taken, wantsJson));
+            if (resolution.text !== undefined) replace(inputOf(resolution.text, wantsJson));
+            setOverwrites(resolution.overwrites);
             setConflict(undefined);
           }}
         />
@@ -188,45 +207,49 @@ export function Editor(props: {
           </select>
         </label>
       )}
-      <ValueField
-        input={input}
-        contentType={contentType}
-        takesFocus={!isNew && replacements === 0}
-        onInput={(text) => setInput({ ...input, text })}
-        key={replacements}
-      />
-      <p class={error === undefined ? "violation warn" : "violation"} role="status">
-        {error ?? (read.ok && read.value.warning)}
-      </p>
+      <Masked name={name} isOwn={base === undefined && initial.input.text === ""}>
+        <ValueField
+          input={input}
+          contentType={contentType}
+          takesFocus={!isNew && replacements === 0}
+          onInput={(text) => setInput({ ...input, text })}
+          key={replacements}
+        />
+        <p class={error === undefined ? "violation warn" : "violation"} role="status">
+          {error ?? (read.ok && read.value.warning)}
+        </p>
+      </Masked>
       <ChangeWarnings
         changes={[change]}
         verb={isChangeRequest ? "Approving" : "Saving"}
         checks="references"
-        others={
-          isNew && draft.value.has(name)
-            ? [`This replaces the change to ${name} that is already in the draft.`]
-            : []
-        }
+        others={[
+          ...(overwrites === undefined ? [] : [`This overwrites ${overwrites}.`]),
+          ...(isNew && isDrafted ? [`This replaces the draft's change to ${name}.`] : []),
+          ...weakenedPolicies(read.ok && error === undefined ? [change] : []).map(
+            (loss) => `This removes ${loss}.`,
+          ),
+        ]}
       />
-      <CommentField keys={isAmending ? [] : [name]} value={comment} onInput={setComment} />
-      {!isAmending && route.overrideField}
+      <CommentField keys={isDrafted ? [] : [name]} value={comment} onInput={setComment} />
+      {!isDrafted && route.overrideField}
       {isDenied && <p class="notice caution">{route.denial}</p>}
       <Problem text={problem} />
       <div class="actions">
         <button
           type="submit"
-          class={route.override ? "danger" : "primary"}
+          class={route.override || overwrites ? "danger" : "primary"}
           disabled={!isReady || isDenied}
           aria-disabled={isBusy}
         >
-          {isAmending ? "Add to draft" : actionOf(route, "Save")}
+          {isDrafted ? "Add to draft" : actionOf(route, overwrites ? "Overwrite" : "Save")}
         </button>
-        {!isAmending && (
+        {!isDrafted && (
           <button type="button" disabled={!isReady || isBusy} onClick={addToDraft}>
             Add to draft
           </button>
         )}
-        <button type="button" onClick={() => onDone(undefined)}>
+        <button type="button" aria-disabled={isBusy} onClick={cancel}>
           Cancel
         </button>
         <Busy isBusy={isBusy} />
@@ -255,52 +278,4 @@ function contentOf(text: string | undefined, contentType: string): Content {
     value: /^text\//i.test(contentType) ? text : new TextEncoder().encode(text),
     contentType,
   };
-}
-
-function ConflictView(props: {
-  readonly base: Base | undefined;
-  readonly theirs: Stored | undefined;
-  readonly yours: string;
-  /** Rebases on `theirs`, using their text or, if undefined, the user's text. */
-  readonly onTake: (text: string | undefined) => void;
-}) {
-  const { base, theirs, yours, onTake } = props;
-  const versions = { base: parsed(base?.text), theirs: parsed(theirs?.text), yours: parsed(yours) };
-  const changes = threeWay(versions);
-  const nowText = theirs?.text;
-  const canMerge = [base?.text, nowText, yours].every((text) => text !== undefined && isJson(text));
-  return (
-    <section class="conflict" role="alert" data-testid="conflict">
-      <h2>Edit conflict</h2>
-      <p>
-        {theirs === undefined
-          ? "The key was deleted while you were editing. Your change was not saved."
-          : `The key changed at revision ${theirs.revision} while you were editing. Your change was not saved.`}
-      </p>
-      <MergeTable changes={changes} />
-      <div class="actions">
-        {canMerge && (
-          <button
-            type="button"
-            class="primary"
-            onClick={() => onTake(jsonAsWritten.stringify(merged(versions)))}
-          >
-            Merge my changes
-          </button>
-        )}
-        <button type="button" onClick={() => onTake(undefined)}>
-          Keep my value
-        </button>
-        {nowText !== undefined && (
-          <button type="button" onClick={() => onTake(nowText)}>
-            Discard my changes
-          </button>
-        )}
-      </div>
-    </section>
-  );
-}
-
-function parsed(text: string | undefined): unknown {
-  return text !== undefined && isJson(text) ? jsonAsWritten.parse(text) : text;
 }

@@ -1,12 +1,13 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import type { Result } from "../../../src/base/result.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
 import { isReserved } from "../../../src/machine/rule-keys.ts";
 import { draft, type Outcome, stagedRoot } from "../changes/changes.ts";
+import type { OnOutcome } from "../changes/outcome.tsx";
 import { KeyClients } from "../clients/lazy-key-clients.ts";
 import { base, client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
+import { isWithdrawn } from "../design/caller.ts";
 import { saveFile } from "../design/download.ts";
 import { useResponse } from "../design/hooks.ts";
 import { lazy } from "../design/lazy.tsx";
@@ -16,7 +17,6 @@ import { Text } from "../design/text.tsx";
 import { isJson, tokensOf } from "../json-text.ts";
 import { EquivalentCommands, Problem } from "../parts.tsx";
 import { KeyRollout } from "../rollouts/key-rollout.tsx";
-import { goTo } from "../routing.ts";
 import { count, keyUrl, moment, quoted, size } from "../words.ts";
 import { notFound, readStored, type Stored } from "./stored.ts";
 
@@ -28,10 +28,7 @@ const ChangeRequestCards = lazy(
 const Editor = lazy(async () => (await import("../editor/editor.tsx")).Editor);
 const DeleteDialog = lazy(async () => (await import("./erase-dialogs.tsx")).DeleteDialog);
 
-export function EntryView(props: {
-  readonly name: string;
-  readonly onOutcome: (outcome: Outcome | undefined) => void;
-}) {
+export function EntryView(props: { readonly name: string; readonly onOutcome: OnOutcome }) {
   const { name, onOutcome } = props;
   // A key sorts before all others that start with its name.
   const [listed, staged] =
@@ -51,6 +48,10 @@ export function EntryView(props: {
   const pending = staged?.ok
     ? staged.value.items.find(({ changes }) => changes.some(({ key }) => key === name))
     : undefined;
+  // A card stays when its request ends, because its dialog may still wait for the outcome.
+  const hasCards = useRef(false);
+  hasCards.current ||= pending !== undefined;
+  const isReadable = !isWithdrawn(name);
   const [cannotWrite, cannotDelete] = [
     useDenial([{ verb: "write", name }]),
     useDenial([{ verb: "delete", name }]),
@@ -59,7 +60,6 @@ export function EntryView(props: {
   const [stored, setStored] = useState<Stored>();
   const [mode, setMode] = useState<"view" | "edit" | "delete">("view");
   const [problem, setProblem] = useState<string>();
-  const [writeError, setWriteError] = useState<string>();
   // A rollback or a rollout reloads the value without waiting for the next poll.
   const [writes, setWrites] = useState(0);
   const reload = () => setWrites((before) => before + 1);
@@ -89,16 +89,13 @@ export function EntryView(props: {
     };
   }, [name, modRevision, mode, writes]);
 
-  const finishDeletion = (removed: Result<Outcome, string>) => {
+  const finishDeletion = (outcome: Outcome) => {
     setMode("view");
-    setWriteError(removed.ok ? undefined : removed.error);
-    if (!removed.ok) return;
-    if (removed.value === "proposed") onOutcome(removed.value);
-    else goTo("config", name.slice(0, name.lastIndexOf("/") + 1));
+    if (outcome === "proposed") onOutcome(outcome);
+    else onOutcome({ text: `Deleted ${name}.` }, name.slice(0, name.lastIndexOf("/") + 1));
   };
   const start = (next: "edit" | "delete") => {
     onOutcome(undefined);
-    setWriteError(undefined);
     setMode(next);
   };
 
@@ -108,7 +105,7 @@ export function EntryView(props: {
         <h1 class="key">
           <Text text={name} />
         </h1>
-        {(stored !== undefined || isDrafted) && mode === "view" && (
+        {(stored !== undefined || isDrafted) && isReadable && mode === "view" && (
           <div class="actions">
             {(isDrafted
               ? !(drafted?.after?.value instanceof Uint8Array)
@@ -133,7 +130,7 @@ export function EntryView(props: {
           </div>
         )}
       </header>
-      <Problem text={writeError ?? problem} />
+      <Problem text={problem} />
       {isDrafted && (
         <p class="notice">
           {mode === "edit"
@@ -161,10 +158,13 @@ export function EntryView(props: {
           </Masked>
         )
       )}
-      {pending !== undefined && (
-        <ChangeRequestCards ids={[pending.id]} onDone={() => onOutcome(undefined)} />
+      {hasCards.current && (
+        <ChangeRequestCards
+          ids={pending ? [pending.id] : []}
+          onDone={(text) => onOutcome({ text })}
+        />
       )}
-      {info !== undefined && <Facts info={info} />}
+      {info !== undefined && isReadable && <Facts info={info} />}
       {stored !== undefined && entry !== undefined && !isReserved(name) && (
         <KeyRollout item={entry} isEditing={mode === "edit"} onWritten={reload} />
       )}
@@ -199,6 +199,7 @@ export function NewEntry(props: {
 }) {
   const { prefix, onDone } = props;
   const [name, setName] = useState(prefix);
+  const nameError = mistakeInName(name);
   return (
     <article>
       <header>
@@ -214,8 +215,12 @@ export function NewEntry(props: {
           spellcheck={false}
         />
       </label>
+      <p class={name === prefix ? "violation soft" : "violation"} role="status">
+        {nameError}
+      </p>
       <Editor
         name={name}
+        nameError={nameError}
         stored={undefined}
         info={undefined}
         isNew
@@ -223,6 +228,14 @@ export function NewEntry(props: {
       />
     </article>
   );
+}
+
+/** Such names are valid, but in a form they are far more often typing errors. */
+function mistakeInName(name: string): string | undefined {
+  if (/(?:^|\/)\s|\s(?:\/|$)/.test(name))
+    return "Remove the white space at the start or end of the name, or beside a slash.";
+  // A schema or a policy is named after its prefix.
+  return name.endsWith("/") && !isReserved(name) ? "Add a name after the slash." : undefined;
 }
 
 /** Longer values get no syntax highlighting, which needs one DOM element per token. */

@@ -1,9 +1,16 @@
 // The dialogs that delete a key or a folder, and purge history. They are loaded on demand.
 import { useState } from "preact/hooks";
 import { type ConfigItem, pagesOf } from "../../../openapi/client/index.ts";
-import { ok, type Result } from "../../../src/base/result.ts";
+import { ok } from "../../../src/base/result.ts";
 import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
-import { type Change, type Outcome, propose, save, stagedRoot } from "../changes/changes.ts";
+import {
+  type Change,
+  failureOf,
+  type Outcome,
+  propose,
+  save,
+  stagedRoot,
+} from "../changes/changes.ts";
 import { useParts } from "../changes/in-parts.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { ChangeWarnings } from "../changes/warnings.tsx";
@@ -12,14 +19,14 @@ import { useResponse } from "../design/hooks.ts";
 import { Loading } from "../design/labels.tsx";
 import { Text } from "../design/text.tsx";
 import { Confirm, Problem } from "../parts.tsx";
-import { count, counted } from "../words.ts";
+import { count, counted, failedWrite } from "../words.ts";
 import type { Stored } from "./stored.ts";
 
 export function DeleteDialog(props: {
   readonly name: string;
   readonly stored: Stored;
   readonly info: ConfigItem | undefined;
-  readonly onDone: (result: Result<Outcome, string>) => void;
+  readonly onDone: (outcome: Outcome) => void;
   readonly onCancel: () => void;
 }) {
   const { name, stored, info, onDone, onCancel } = props;
@@ -38,19 +45,24 @@ export function DeleteDialog(props: {
     const done = await (protection === undefined
       ? save(changes, comment, route.override)
       : propose(changes, comment));
-    if (!done.ok && done.error.needsApproval) setProblem(route.failed(done.error));
-    else onDone(done.ok ? done : { ok: false, error: done.error.text });
+    if (done.ok) onDone(done.value);
+    else setProblem(route.failed(done.error));
   };
   return (
     <Confirm
       title="Delete this key?"
       action={actionOf(route, "Delete")}
       isDisabled={route.denial !== undefined}
+      isEdited={comment !== ""}
       onConfirm={remove}
       onCancel={onCancel}
     >
       <p>
-        This deletes <code>{name}</code> and its value.{" "}
+        This deletes{" "}
+        <code>
+          <Text text={name} />
+        </code>{" "}
+        and its value.{" "}
         {protection === undefined
           ? "Clients that watch it are notified immediately."
           : `${protection} The deletion is proposed for review.`}
@@ -78,7 +90,7 @@ export function PurgeDialog(props: {
   const purge = async () => {
     const done = await client.config.purge(name, revision === "all" ? revision : [revision]);
     if (done.ok) onDone(done.value.purged);
-    else setProblem(done.error.detail);
+    else setProblem(failedWrite(done.error));
   };
   return (
     <Confirm
@@ -132,16 +144,13 @@ export function DeleteFolderDialog(props: {
     }
     const options = { ...parts.start(), ...route.override, inParts, unchangedSince: plan.revision };
     const done = await client.config.deletePrefix(prefix, options);
-    if (done.ok) return onClose();
-    if (done.error.code === "approval_required")
-      return retry(
-        route.failed({ text: "The remaining keys need approval.", needsApproval: true }),
-      );
+    if (done.ok) return onClose({ text: `Deleted ${counted(done.value.deleted, "key")}.` });
+    const { error } = done;
     const reason =
-      done.error.code === "revision_mismatch"
-        ? "A key was written after the keys were counted."
-        : done.error.detail;
-    retry(`${reason} Delete again to continue.`);
+      error.code === "revision_mismatch"
+        ? "A key was written after the keys were counted. Check the new count, and delete again."
+        : route.failed(failureOf(error));
+    retry(parts.failure(error, reason));
   };
   return (
     <Confirm
@@ -149,7 +158,9 @@ export function DeleteFolderDialog(props: {
       action={actionOf(route, "Delete")}
       name={prefix}
       isDisabled={changes.length === 0 || route.denial !== undefined}
+      isEdited={comment !== ""}
       onConfirm={remove}
+      onStop={inParts ? parts.stop : undefined}
       onCancel={() => onClose()}
     >
       {planned === undefined && <Loading />}

@@ -1,56 +1,26 @@
 import { useState } from "preact/hooks";
-import { withMovedReferences } from "../../../openapi/client/config/references.ts";
-import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { isSensitive } from "../../../src/isomorphic/access/sensitive.ts";
-import { planOf } from "../../../src/isomorphic/changes/plan.ts";
-import {
-  isSkippedAsStaged,
-  policyCountError,
-  stagedWarning,
-  withPoliciesAfterKeys,
-} from "../../../src/isomorphic/changes/reserved-keys.ts";
-import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
-import {
-  type DocumentOptions,
-  fileFormats,
-  readDocument,
-} from "../../../src/isomorphic/formats/document.ts";
+import { fileFormats } from "../../../src/isomorphic/formats/document.ts";
 import { importWarnings, revisionedExport } from "../../../src/isomorphic/formats/export.ts";
-import { fileBytesMax, type Typed } from "../../../src/isomorphic/formats/reading.ts";
-import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { namesText } from "../../../src/isomorphic/notices/common.ts";
-import { secretMistake, sensitiveIn } from "../../../src/isomorphic/notices/secret-mistakes.ts";
-import { policyScope } from "../../../src/machine/rule-keys.ts";
-import {
-  type Change,
-  type Content,
-  isSameAsShown,
-  type Outcome,
-  readPrefix,
-} from "../changes/changes.ts";
-import { type Copy, inTransactions, SaveDialog } from "../changes/save-dialog.tsx";
+import { type Outcome, readPrefix } from "../changes/changes.ts";
+import { SaveDialog } from "../changes/save-dialog.tsx";
 import { client } from "../cluster.ts";
 import { saveFile } from "../design/download.ts";
 import { Confirm, Problem } from "../parts.tsx";
 import { count, counted } from "../words.ts";
+import { type Import, planImport } from "./plan-import.ts";
 
-type Props = { readonly prefix: string; readonly onClose: (outcome?: Outcome) => void };
-
-/** Keeps each change in its planned transaction, also when the import resumes after a failure. */
-function splitAsPlanned(planned: readonly Change[]): typeof inTransactions {
-  const groups = withPoliciesAfterKeys(planned, inTransactions, {});
-  return (remaining) => {
-    // The dialog then promises that all are saved or none.
-    if (remaining.length <= changesMax) return [remaining];
-    const byKey = new Map(remaining.map((change) => [change.key, change]));
-    return groups
-      .map((group) => group.flatMap(({ key }) => byKey.get(key) ?? []))
-      .filter(({ length }) => length > 0);
-  };
-}
+type Props = {
+  readonly prefix: string;
+  /** `folder` is where the keys were written. */
+  readonly onClose: (outcome?: Outcome, folder?: string) => void;
+};
 
 export function ImportDialog({ prefix, onClose }: Props) {
+  const [folder, setFolder] = useState(prefix);
+  const [document, setDocument] = useState<number>();
   const [file, setFile] = useState<File>();
   const [format, setFormat] = useState<(typeof fileFormats)[number]>();
   const [flatten, setFlatten] = useState(false);
@@ -59,7 +29,7 @@ export function ImportDialog({ prefix, onClose }: Props) {
   const [problem, setProblem] = useState<string>();
   const preview = async () => {
     if (file === undefined) return;
-    const planned = await planImport(file, prefix, { format, flatten, keepNames });
+    const planned = await planImport(file, folder, { format, document, flatten, keepNames });
     if (!planned.ok) setProblem(planned.error);
     else if (planned.value.changes.length === 0)
       setProblem(`Nothing to import: ${file.name} has no value that differs.`);
@@ -69,14 +39,13 @@ export function ImportDialog({ prefix, onClose }: Props) {
     return (
       <SaveDialog
         {...plan}
-        split={splitAsPlanned(plan.changes)}
-        onDone={onClose}
+        onDone={(outcome) => onClose(outcome, folder.slice(0, folder.lastIndexOf("/") + 1))}
         onCancel={() => onClose()}
       />
     );
   return (
     <Confirm
-      title={prefix === "" ? "Import a file" : `Import a file into ${prefix}`}
+      title="Import a file"
       action="Preview"
       tone="primary"
       onConfirm={preview}
@@ -86,6 +55,15 @@ export function ImportDialog({ prefix, onClose }: Props) {
       <label class="field">
         File
         <input type="file" required onChange={(event) => setFile(event.currentTarget.files?.[0])} />
+      </label>
+      <label class="field">
+        Folder
+        <input
+          value={folder}
+          placeholder="The top folder"
+          spellcheck={false}
+          onInput={(event) => setFolder(event.currentTarget.value)}
+        />
       </label>
       <label class="field">
         Format
@@ -100,6 +78,14 @@ export function ImportDialog({ prefix, onClose }: Props) {
           ))}
         </select>
       </label>
+      <label class="field">
+        Document number, if the YAML has several
+        <input
+          type="number"
+          min={1}
+          onInput={(event) => setDocument(event.currentTarget.valueAsNumber || undefined)}
+        />
+      </label>
       <label class="choice">
         <input type="checkbox" checked={flatten} onChange={() => setFlatten(!flatten)} />
         Make a key of each nested value
@@ -107,7 +93,7 @@ export function ImportDialog({ prefix, onClose }: Props) {
       {flatten && (
         <label class="choice">
           <input type="checkbox" checked={keepNames} onChange={() => setKeepNames(!keepNames)} />
-          Keep a map whole if a name in it has a slash (--keep-names)
+          Keep a map whole if a name in it has a slash
         </label>
       )}
       <Problem text={problem} />
@@ -162,110 +148,6 @@ export function ExportDialog({ prefix, onClose }: Props) {
       <Problem text={result?.ok === false ? result.error : undefined} />
     </Confirm>
   );
-}
-
-export type Import = {
-  readonly changes: readonly Change[];
-  readonly warnings: readonly string[];
-  readonly copy: Copy | undefined;
-};
-
-const importedKeysMax = 1_000;
-
-/**
- * Reads a file, and returns the changes that it would make under `prefix`. An import deletes
- * nothing.
- */
-export async function planImport(
-  file: File,
-  prefix: string,
-  options: Pick<DocumentOptions, "format" | "flatten" | "keepNames">,
-): Promise<Result<Import, string>> {
-  const { name } = file;
-  if (file.size > fileBytesMax) return err(`${name} is larger than ${fileBytesMax / 2 ** 20} MiB.`);
-  const bytes = await file.arrayBuffer().catch(() => undefined);
-  if (bytes === undefined) return err(`Cannot read ${name}. Choose the file again.`);
-  const warnings: string[] = [];
-  const read = readDocument(new Uint8Array(bytes), {
-    ...options,
-    name,
-    warn: (warning) => warnings.push(`${name} ${warning}.`),
-  });
-  if (!read.ok) return err(`${name} ${read.error}.`);
-  const { entries, exportedFrom } = read.value;
-  if (entries.size > importedKeysMax)
-    return err(
-      `${name} has ${count(entries.size)} keys, and the limit is ${count(importedKeysMax)}. Use keyhold apply.`,
-    );
-
-  // An export has whole key names, so its own prefix is replaced.
-  const strip = exportedFrom?.prefix ?? "";
-  const stray = [...entries.keys()].find((key) => !key.startsWith(strip));
-  if (stray !== undefined)
-    return err(`${name} is an export of ${strip}, but has the key ${stray}. Use keyhold apply.`);
-  const isRoundTrip = exportedFrom !== undefined && (prefix === "" || prefix === strip);
-  const copy = exportedFrom && !isRoundTrip ? { source: strip, target: prefix } : undefined;
-  const rows = await Promise.all(
-    [...entries].map(async ([given, typed]) => {
-      const key = isRoundTrip ? given : prefix + given.slice(strip.length);
-      const value = copy ? withMovedReferences(typed.value, copy) : typed.value;
-      return { key, typed: { ...typed, value }, current: await client.config.get(key) };
-    }),
-  );
-
-  const stored = new Map<string, ConfigItem>();
-  const desired = new Map<string, Content>();
-  for (const { key, typed, current } of rows) {
-    if (isSkippedAsStaged(key, prefix)) continue;
-    if (!current.ok && current.error.code !== "key_not_found")
-      return err(`Cannot import ${key}: ${current.error.detail}`);
-    if (current.ok) stored.set(key, current.value);
-    desired.set(key, contentOf(typed, exportedFrom === undefined ? stored.get(key) : undefined));
-  }
-  if (desired.size < rows.length) warnings.push(stagedWarning(rows.length - desired.size));
-
-  const changes = planOf({ entries: desired, isSameValue: isSameAsShown }, stored).steps;
-  const policies = await client.config.policies.usage();
-  if (!policies.ok) return err(`Cannot read the policies: ${policies.error.detail}`);
-  const mistake = secretMistake(
-    changes,
-    [...policies.value.sensitivePrefixes, ...sensitiveIn(desired)],
-    {
-      isExport: exportedFrom !== undefined,
-      flatten: 'choose "Make a key of each nested value", and keep no map whole',
-    },
-  );
-  if (mistake !== undefined) return err(`Cannot import ${name}: ${mistake}.`);
-  const rules = changes.filter(({ key }) => policyScope(key) !== undefined);
-  const invalid = (await policyError(rules)) ?? policyCountError(policies.value.items, [rules]);
-  if (invalid !== undefined) return err(invalid);
-  for (const { key, before } of changes)
-    if (isRoundTrip && before !== undefined && before.modRevision > exportedFrom.revision)
-      warnings.push(`${key} changed after this export was made.`);
-  return ok({ changes, warnings, copy });
-}
-
-/** A policy may be written after its keys, so a rejected one would leave them unprotected. */
-async function policyError(policies: readonly Change[]): Promise<string | undefined> {
-  for (const { key, after } of policies) {
-    if (after?.value === undefined) continue;
-    const checked = await client.config.check(key, after.value, { contentType: after.contentType });
-    if (checked.ok) continue;
-    const { code, detail } = checked.error;
-    return code === "schema_violation" ? detail : `Cannot check ${key}: ${detail}`;
-  }
-  return undefined;
-}
-
-/** A file without content types keeps the type of a key that holds text. */
-function contentOf({ value, contentType }: Typed, before: ConfigItem | undefined): Content {
-  if (contentType !== undefined) return { value, contentType };
-  if (value instanceof Uint8Array) return { value, contentType: "application/octet-stream" };
-  if (typeof value === "string" && before !== undefined) {
-    if (/^text\//i.test(before.contentType)) return { value, contentType: before.contentType };
-    if (before.value instanceof Uint8Array && textInBytes(before.value) === value) return before;
-  }
-  return { value, contentType: "application/json" };
 }
 
 /** Downloads what `keyhold export` would write, and returns a summary. */

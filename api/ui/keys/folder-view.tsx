@@ -1,6 +1,7 @@
 import { useMemo, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { type Outcome, stagedRoot, textOf } from "../changes/changes.ts";
+import type { OnOutcome } from "../changes/outcome.tsx";
 import { useProtection } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
@@ -34,7 +35,7 @@ type Marks = {
 export function FolderView(props: {
   readonly prefix: string;
   readonly onNew: () => void;
-  readonly onOutcome: (outcome: Outcome | undefined) => void;
+  readonly onOutcome: OnOutcome;
 }) {
   const { prefix, onNew, onOutcome } = props;
   const { q: search = "", after = "" } = Object.fromEntries(currentUrl.value.parameters);
@@ -63,9 +64,9 @@ export function FolderView(props: {
     () => <Table prefix={prefix} rows={rows} marks={marks} />,
     [rows, JSON.stringify(marks), Math.floor(Date.now() / 30_000)],
   );
-  const close = (outcome?: Outcome) => {
+  const close = (outcome?: Outcome, folder?: string) => {
     setDialog(undefined);
-    onOutcome(outcome);
+    onOutcome(outcome, folder);
   };
   return (
     <section>

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { amending, type Change, draft, type Outcome, setDrafted } from "../changes/changes.ts";
-import { OutcomeNotice } from "../changes/outcome.tsx";
+import { type OnOutcome, OutcomeNotice } from "../changes/outcome.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { Confirm } from "../parts.tsx";
 import { currentUrl, goTo, linkTo } from "../routing.ts";
@@ -17,27 +17,36 @@ export function KeysView() {
   const { what: path, parameters } = currentUrl.value;
   const isFolder = path === "" || (path.endsWith("/") && parameters.get("as") !== "key");
   const [isNew, setNew] = useState(false);
-  const [outcome, setOutcome] = useState<Outcome>();
+  const [shown, setShown] = useState<{ readonly outcome?: Outcome; readonly path?: string }>({});
+  const setOutcome: OnOutcome = (outcome, at = path) => {
+    setShown(outcome === undefined ? {} : { outcome, path: at });
+    if (at !== path) goTo("config", at);
+  };
   useEffect(() => {
     setNew(false);
-    setOutcome(undefined);
+    if (shown.path !== path) setShown({});
   }, [path, isFolder]);
+  const startNew = () => {
+    setShown({});
+    setNew(true);
+  };
   return (
     <div class="entry">
-      <Draft onDone={setOutcome} />
-      <OutcomeNotice outcome={outcome} />
+      <Draft onDone={(outcome) => setOutcome(outcome)} />
+      <OutcomeNotice outcome={shown.path === path ? shown.outcome : undefined} />
       {path !== "" && <Crumbs path={path} />}
       {isNew ? (
         <NewEntry
           prefix={path}
           onDone={(key, result) => {
             setNew(false);
-            if (result === "saved") goTo("config", key, key.endsWith("/") ? { as: "key" } : {});
-            else setOutcome(result);
+            if (result !== "saved") return setOutcome(result);
+            setShown({ outcome: result, path: key });
+            goTo("config", key, key.endsWith("/") ? { as: "key" } : {});
           }}
         />
       ) : isFolder ? (
-        <FolderView prefix={path} onNew={() => setNew(true)} onOutcome={setOutcome} key={path} />
+        <FolderView prefix={path} onNew={startNew} onOutcome={setOutcome} key={path} />
       ) : (
         <EntryView name={path} onOutcome={setOutcome} key={path} />
       )}
@@ -105,10 +114,7 @@ function Draft({ onDone }: { readonly onDone: (outcome: Outcome) => void }) {
             setReviewed(undefined);
             onDone(outcome);
           }}
-          onReplace={(change, next) => {
-            // The user can close the dialog while it saves, and edit the key again.
-            if (draft.value.get(change.key) === change) setDrafted(change.key, next);
-          }}
+          onReplace={(change, next) => setDrafted(change.key, next)}
           onCancel={() => setReviewed(undefined)}
         />
       )}

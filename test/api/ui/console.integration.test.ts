@@ -225,6 +225,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
       await button(page, "Edit").press("Enter");
       await value(page).fill(String(index + 2));
       await button(page, action).press("Enter");
+      if (action === "Cancel") await button(page, "Discard").press("Enter");
       await button(page, "Edit").and(page.locator(":focus")).waitFor();
     }
 
