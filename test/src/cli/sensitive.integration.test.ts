@@ -152,7 +152,7 @@ const lines: Readonly<Record<string, Outcome>> = {
   "request reject ID": 0,
   "request withdraw ID --token ANN": 0,
   "request refresh ID ID --token ANN": 0,
-  "rollout start P/secret/password SECRET --steps 5": 0,
+  "rollout start P/secret/rolling SECRET --steps 5": 0,
   "rollout ls P/": "sensitive",
   "rollout show P/secret/rolling": "sensitive",
   "rollout raise P/secret/rolling --to 50": 0,
