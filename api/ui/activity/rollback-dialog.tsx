@@ -85,6 +85,7 @@ export function RollbackDialog(props: {
   };
   const apply = async () => {
     if (rollback === undefined || plan === undefined) return;
+    setFailure({ count: failure.count });
     const done = await applyRollback(rollback, plan, {
       comment,
       isChangeRequest,
@@ -123,7 +124,8 @@ export function RollbackDialog(props: {
       onCancel={onCancel}
       notes={
         <>
-          {plan?.needsParts && parts.notice(sizeOf(plan))}
+          {/* After a failure, the plan no longer has the keys that the progress counts. */}
+          {plan?.needsParts && failure.text === undefined && parts.notice(sizeOf(plan))}
           {(denial ?? whyChangeRequest) && (
             <p class="notice caution">
               {denial ?? `${whyChangeRequest} Nothing changes until another principal approves.`}

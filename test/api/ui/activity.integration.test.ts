@@ -350,6 +350,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await confirm(page, "Roll back");
     await dialog.getByText(/^64 keys went through. The next part failed/).waitFor();
     await dialog.getByText("This changes 809 keys").waitFor();
+    expect(await dialog.getByText("keys done").count()).toBe(0);
     await site.remove("_policies/vault/");
     await finish("Roll back");
     expect(await site.get("vault/password")).toBe('"rotated"');
