@@ -50,7 +50,7 @@ export default defineConfig({
       ...(process.env.GITHUB_ACTIONS === "true" ? ["github-actions"] : []),
       new ReplayReporter(),
     ],
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     coverage: {
       // Vitest's own V8 provider, from where `make coverage` installs it.
       provider: "custom",

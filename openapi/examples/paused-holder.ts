@@ -67,5 +67,5 @@ async function hold(name: string): Promise<void> {
   await acquired.release();
   client.close();
   redis.disconnect();
-  process.disconnect();
+  process.disconnect?.();
 }

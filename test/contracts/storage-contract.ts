@@ -1,5 +1,5 @@
 /** The contract for every `Disk` implementation. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { TableWrite } from "../../src/machine/state/tables.ts";
 import { compareKeys } from "../../src/machine/state/tables.ts";
@@ -412,7 +412,7 @@ export function describeStorage(
         fc.string({ unit: edges, minLength: 1, maxLength: 3 }),
       );
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.uniqueArray(key, { minLength: 1, maxLength: 30 }),
           key,
           key,
@@ -453,7 +453,7 @@ export function describeStorage(
         { back: 2, count: 3, bytes: 100, cut: 1, restart: true },
       ];
       await fc.assert(
-        fc.asyncProperty(fc.array(step, { maxLength: 12 }), async (steps) => {
+        fc.property(fc.array(step, { maxLength: 12 }), async (steps) => {
           let term = disk.log.term(disk.log.lastIndex) ?? 0;
           let base = disk.log.lastIndex as number;
           await written(disk, { compactTo: baseAt(base, term) });

@@ -55,6 +55,12 @@ function processState(): ReadonlyMap<string, unknown> {
   for (const event of process.eventNames())
     state.set(`the listeners of ${String(event)}`, process.listenerCount(event));
   for (const key of Reflect.ownKeys(globalThis))
-    if (!libraryGlobal.test(String(key))) state.set(`the global ${String(key)}`, globalThis[key]);
+    if (!libraryGlobal.test(String(key))) state.set(`the global ${String(key)}`, globalOf(key));
   return state;
+}
+
+/** Node.js prints a warning when its own getter of `localStorage` runs. */
+function globalOf(key: string | symbol): unknown {
+  const getter = key === "localStorage" && Object.getOwnPropertyDescriptor(globalThis, key)?.get;
+  return getter || globalThis[key];
 }

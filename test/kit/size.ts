@@ -6,7 +6,7 @@ if (size !== "small" && size !== "full") throw new Error(`SIZE must be small or 
  * tests of `make test-deploy`, `make test-long` runs the full size.
  *
  * @example
- * fc.assert(property, { numRuns: sized(20, 500) });
+ * await fc.assert(property, { numRuns: sized(20, 500) });
  */
 export function sized<T>(small: T, full: T): T {
   return size === "full" ? full : small;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 // Any counterexample catches a mutant, and the smallest one can take minutes to find.
 fc.configureGlobal({ ...fc.readConfigureGlobal(), endOnFailure: true });

@@ -3,7 +3,7 @@
 // serving. Set HOSTILE_CASES for more cases, and SEED for different ones.
 
 import { Agent, request as httpRequest, type IncomingMessage } from "node:http";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { io, type Socket } from "socket.io-client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { gatewayCalls } from "../../../api/etcd/gateway.ts";
@@ -68,7 +68,7 @@ test(`every operation survives ${cases} hostile requests`, { timeout: 600_000 },
     }),
   );
   const codes = new Map<string, number>();
-  await inParallel(16, fc.sample(request, { numRuns: cases, seed }), async (one) => {
+  await inParallel(16, await fc.sample(request, { numRuns: cases, seed }), async (one) => {
     const answer = await ask(one);
     codes.set(String(answer.status), (codes.get(String(answer.status)) ?? 0) + 1);
     const fits = answer.status < 500 || statusesAllowed.has(answer.status);
@@ -97,7 +97,7 @@ test("every Socket.IO message survives hostile payloads", { timeout: 600_000 }, 
     }),
   );
   let socket = await connected();
-  for (const { event, body, acknowledged } of fc.sample(message, {
+  for (const { event, body, acknowledged } of await fc.sample(message, {
     numRuns: Math.ceil(cases / 3),
     seed,
   })) {
@@ -141,7 +141,7 @@ test("every /v3 call survives hostile fields at any depth", { timeout: 600_000 }
   const statuses = new Set<number>();
   await inParallel(
     16,
-    fc.sample(call, { numRuns: Math.ceil(cases / 3), seed }),
+    await fc.sample(call, { numRuns: Math.ceil(cases / 3), seed }),
     async ({ path, body }) => {
       const response = await fetch(`${api.url}/v3${path}`, { method: "POST", body });
       statuses.add(response.status);

@@ -1,6 +1,6 @@
 // Generators of invalid Unicode, special strings, extreme numbers and wrong shapes.
 import { crc32 } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const texts: readonly string[] = [
   ...[

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hasLoneSurrogate } from "../../../api/contract/contract.ts";
 import { checkJsonSyntax } from "../../../api/contract/json-syntax.ts";
@@ -40,8 +40,8 @@ test("an unpaired surrogate is rejected in any string, even a shadowed one", () 
   }
 });
 
-test("a body is accepted exactly when it has no unpaired surrogate", () => {
-  fc.assert(
+test("a body is accepted exactly when it has no unpaired surrogate", async () => {
+  await fc.assert(
     fc.property(
       fc.json({
         stringUnit: fc.oneof(
@@ -96,7 +96,7 @@ test("only a body with a number beyond double precision is limited to 50,000 ite
     });
 });
 
-test("the syntax check accepts exactly what JSON.parse accepts", () => {
+test("the syntax check accepts exactly what JSON.parse accepts", async () => {
   const pieces = [
     ...'[]{}",:\\/ubfnrtaAFgG019-+.eE \t\n\r\0\x1f\x7f\v\u00a0\ufeffé',
     "true",
@@ -124,7 +124,7 @@ test("the syntax check accepts exactly what JSON.parse accepts", () => {
     if ((checkJsonSyntax(bytes) === null) !== isJson)
       expect.fail(`${JSON.stringify(text)} is ${isJson ? "rejected" : "accepted"}`);
   };
-  fc.assert(fc.property(edited, check), { numRuns: sized(500, 2_000) });
+  await fc.assert(fc.property(edited, check), { numRuns: sized(500, 2_000) });
   for (const last of ["}]", "]}"]) check(`${'[{"a":'.repeat(100)}1${"}]".repeat(99)}${last}`);
   for (const frame of ["$", "1$", "-0.5e$", '"$"', '"\\u00$"', "[1$]", '{"a":1$}', '{"a"$}'])
     for (const first of ["", ...pieces])

@@ -1,5 +1,5 @@
 // Compares the in-place merge with the algorithm of RFC 7396.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { mergePatch } from "../../../src/base/merge-patch.ts";
 
@@ -30,8 +30,8 @@ function jsonOf(depth: number): fc.Arbitrary<string> {
   return fc.oneof(leaf, { weight: 3, arbitrary: object });
 }
 
-test("a merge matches RFC 7396, and reports when nothing changed", () => {
-  fc.assert(
+test("a merge matches RFC 7396, and reports when nothing changed", async () => {
+  await fc.assert(
     fc.property(jsonOf(3), jsonOf(3), (value, patch) => {
       const wanted = JSON.stringify(byTheBook(JSON.parse(value), JSON.parse(patch)));
       const merged = mergePatch(JSON.parse(value), JSON.parse(patch));

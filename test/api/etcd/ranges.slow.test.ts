@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { textFrom } from "../../../api/etcd/keys.ts";
 import { startGuardedApi } from "../../kit/api/guarded-api.ts";
@@ -74,7 +74,7 @@ test("a range delete whose previous values do not fit in a response deletes noth
   expect(newest).toMatchObject({ kvs: [{ key: encoded("<large/4>") }], more: true, count: "5" });
 });
 
-test("a bound of any bytes selects the same keys as the text that replaces it", () => {
+test("a bound of any bytes selects the same keys as the text that replaces it", async () => {
   const byte = fc.constantFrom(
     0,
     0x61,
@@ -118,7 +118,7 @@ test("a bound of any bytes selects the same keys as the text that replaces it", 
         one.compare(bound) >= 0,
       );
   });
-  fc.assert(check, { numRuns: 3_000 });
+  await fc.assert(check, { numRuns: 3_000 });
 });
 
 test("a revoke responds only after the last key of its lease is deleted", async () => {

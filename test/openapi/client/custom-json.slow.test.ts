@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import jsonBigint from "json-bigint";
 import * as lossless from "lossless-json";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -226,10 +226,10 @@ const marking = wireJsonOf({
   stringify: JSON.stringify,
 });
 
-test("in any message, the user's parser gets exactly the text of each value", () => {
+test("in any message, the user's parser gets exactly the text of each value", async () => {
   const awkward = fc.constantFrom('"value":', '\\"', "\\", "},", "value");
   const anyValue = fc.oneof(fc.jsonValue(), fc.dictionary(awkward, awkward), awkward);
-  fc.assert(
+  await fc.assert(
     fc.property(anyValue, awkward, fc.constantFrom(0, 2), (one, key, indent) => {
       const value = JSON.parse(JSON.stringify(one));
       const entry = { key, value, contentType: "application/json", version: 1 };

@@ -1,5 +1,5 @@
 // The rules of the connection's core, one by one, without sockets or timers.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Health, isSilent, LinkStatus } from "../../../openapi/client/connection/health.ts";
 import { sized } from "../../kit/size.ts";
@@ -419,13 +419,13 @@ function violatedBy(link: LinkStatus, { links }): string[] {
   return Object.keys(invariants).filter((name) => !invariants[name]);
 }
 
-test("after any history, links keep their invariants, and calls take only one that has answered since a timeout", () => {
+test("after any history, links keep their invariants, and calls take only one that has answered since a timeout", async () => {
   const evidence = ["served", "busy", "rejected", "timedOut", "broken"];
   const ofHandshakes = ["greeted", "stalled", "closed"];
   const ofOpenLinks = ["ponged", "heard", "receiving", "expired", "closed"];
   const kinds = ["dial", "open", "review", "review", ...evidence, ...ofHandshakes, ...ofOpenLinks];
   const step = fc.tuple(fc.constantFrom(...kinds), fc.constantFrom("a", "b", "c"), fc.nat(5));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const { health, dial, open, review, note, observe } = start();
       const [all, doubted] = [[], new Set()];

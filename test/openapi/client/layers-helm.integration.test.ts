@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { Layers } from "../../../openapi/client/live/layers.ts";
@@ -30,7 +30,7 @@ const merged = (base: unknown, override: unknown) =>
     .names.get("all").value;
 
 describe.skipIf(lacks("helm"))("a deep merge", () => {
-  test("treats maps, arrays and changes of type as Helm does", () => {
+  test("treats maps, arrays and changes of type as Helm does", async () => {
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
         { maxDepth: 3 },
@@ -38,7 +38,7 @@ describe.skipIf(lacks("helm"))("a deep merge", () => {
         { weight: 2, arbitrary: fc.dictionary(fc.constantFrom("x", "y", "a.org/b"), tie("value")) },
       ),
     }));
-    const all = fc.sample(value, { seed: Number(process.env["SEED"] ?? 1), numRuns: 600 });
+    const all = await fc.sample(value, { seed: Number(process.env["SEED"] ?? 1), numRuns: 600 });
     const [base, override] = [{ ...all.slice(0, 300) }, { ...all.slice(300) }];
     expect(merged(base, override)).toEqual(mergedByHelm(base, override));
   });

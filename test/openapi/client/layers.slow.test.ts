@@ -1,6 +1,6 @@
 /** The merge of layers, and that all of its readers agree. */
 import { parseEnv } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { z } from "zod";
@@ -213,7 +213,7 @@ describe("random documents in three layers", () => {
 
   test.each(["deep", "replace"] as const)(
     "are nested alike by a schema and an export (%s)",
-    (rule) => {
+    async (rule) => {
       const schemaOf = (value) =>
         isMap(value) && Object.keys(value).length > 0
           ? z.strictObject(
@@ -222,7 +222,7 @@ describe("random documents in three layers", () => {
               ),
             )
           : z.any();
-      check((layers) => {
+      await check((layers) => {
         // zod does not support a property named __proto__.
         const stored = JSON.parse(JSON.stringify(storedOf(layers)).replaceAll("__proto__", "z"));
         const nested = nestedOf(stored, rule);
@@ -256,9 +256,9 @@ describe("random documents in three layers", () => {
 
   test.each(["deep", undefined] as const)(
     "merge after a change as they do from scratch (%s)",
-    (rule) => {
+    async (rule) => {
       const running = new Layers(prefixes, rule);
-      check((layers) => {
+      await check((layers) => {
         for (const count of [1, 2, 3, 2]) {
           const stored = storedOf(layers.slice(0, count));
           expect(running.merge(Object.entries(stored)).names).toEqual(namesIn(stored, rule));

@@ -1,7 +1,7 @@
 /** A live config applies each change to what it has. That must be cheap, and equal a rebuild. */
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { inspect } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
 import { createClient } from "../../../openapi/client/index.ts";
@@ -311,7 +311,7 @@ describe("after any changes", () => {
 
   test.each(rules)("the values of %j (%s) are those of a merge of all keys", (prefixes, merge) =>
     fc.assert(
-      fc.asyncProperty(stepsOf(prefixes), fc.boolean(), async (steps, isReadLate) => {
+      fc.property(stepsOf(prefixes), fc.boolean(), async (steps, isReadLate) => {
         const { node, live } = await follow([], prefixes, { merge, defaults });
         const changes = [];
         live.onChange((change) => changes.push(change));
@@ -368,7 +368,7 @@ describe("after any changes", () => {
     "a schema over %j (%s) accepts what it would from a new snapshot",
     (prefixes, merge) =>
       fc.assert(
-        fc.asyncProperty(stepsOf(prefixes), async (steps) => {
+        fc.property(stepsOf(prefixes), async (steps) => {
           const { node, live } = await follow([], prefixes, { merge, defaults, schema });
           let differences = [];
           live.onChange((change) => {
@@ -402,7 +402,7 @@ describe("after any changes", () => {
     const reference = name.map((target) => ({ $ref: `keyhold:a/${target}` }));
     const values = fc.oneof(value, reference, fc.tuple(reference, reference));
     return fc.assert(
-      fc.asyncProperty(stepsOf(["a/"], values), async (steps) => {
+      fc.property(stepsOf(["a/"], values), async (steps) => {
         const { node, live } = await follow([], ["a/"], { resolve: true });
         const byName = (a, b) => a.name.localeCompare(b.name);
         for (const step of steps) {

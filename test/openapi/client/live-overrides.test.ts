@@ -1,5 +1,5 @@
 /** An invalid override stops a new process, and costs a running one nothing else. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { LiveValues } from "../../../openapi/client/live/values.ts";
@@ -49,7 +49,7 @@ const invalid = [
   ["zone", "nowhere"],
 ];
 
-test("an invalid key in any layer gives a new process no values, and a running one its last", () => {
+test("an invalid key in any layer gives a new process no values, and a running one its last", async () => {
   const override = (choices) =>
     fc
       .tuple(fc.constantFrom(1, 2), fc.constantFrom(...choices))
@@ -85,7 +85,7 @@ test("an invalid key in any layer gives a new process no values, and a running o
       ]);
     },
   );
-  fc.assert(property, { numRuns: sized(200, 5_000) });
+  await fc.assert(property, { numRuns: sized(200, 5_000) });
 });
 
 test("a valid override that arrives together with an invalid one is used", () => {

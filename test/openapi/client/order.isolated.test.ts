@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { NameTree } from "../../../openapi/client/connection/name-tree.ts";
 import { WriteOrder } from "../../../openapi/client/connection/order.ts";
@@ -38,8 +38,8 @@ function unfinished(calls, choice: number) {
   return open[choice % open.length];
 }
 
-test("a call waits for exactly the unfinished calls that it must follow, and for what they wait for", () => {
-  fc.assert(
+test("a call waits for exactly the unfinished calls that it must follow, and for what they wait for", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(footprint, footprint, fc.nat(20)), { maxLength: 60 }),
       (steps) => {
@@ -69,9 +69,9 @@ test("a call waits for exactly the unfinished calls that it must follow, and for
   );
 });
 
-test("the requests that a call names cannot be executed before any call that it must follow", () => {
+test("the requests that a call names cannot be executed before any call that it must follow", async () => {
   const event = fc.tuple(fc.constantFrom("send", "send", "fail", "leave"), fc.nat(8));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(footprint, event, event), { minLength: 40 }), (steps) => {
       const order = new WriteOrder();
       const calls = [];
@@ -185,10 +185,10 @@ test.each([
   },
 );
 
-test("a tree of names finds the prefixes and extensions of each, and keeps no needless node", () => {
+test("a tree of names finds the prefixes and extensions of each, and keeps no needless node", async () => {
   const name = fc.string({ unit: fc.constantFrom("a", "b"), maxLength: 4 });
   const step = fc.tuple(fc.constantFrom("add", "add", "add", "clear", "clear", "take"), name);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const root = new NameTree<string>();
       const nodes = new Map<string, NameTree<string>>();

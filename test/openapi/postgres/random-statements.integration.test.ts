@@ -1,6 +1,6 @@
 /** All or nothing, for random statements. PostgreSQL itself, without a fence, says what "all" is. */
 import { once } from "node:events";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Query } from "pg";
 import { describe, expect, test } from "vitest";
 import { fencedPostgres } from "../../../openapi/postgres/fenced-postgres.ts";
@@ -93,7 +93,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction of random 
     }
 
     const statements = fc.array(statement, { minLength: 1, maxLength: 6 });
-    const property = fc.asyncProperty(statements, fc.nat(3), fc.nat(3), async (all, start, end) => {
+    const property = fc.property(statements, fc.nat(3), fc.nat(3), async (all, start, end) => {
       const work = (tx) => send(tx, all, start === 3);
       const outcome = await fencedPostgres(pool)
         .transaction(holdOf(1), (tx) => work(tx).then(() => end === 3 && Promise.reject("thrown")))

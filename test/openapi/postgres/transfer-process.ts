@@ -4,7 +4,7 @@
  * its next transfer.
  */
 import { drizzle } from "drizzle-orm/node-postgres";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Redis } from "ioredis";
 import { Pool } from "pg";
 import { createClient } from "../../../openapi/client/index.ts";
@@ -136,7 +136,7 @@ function inRedis() {
 }
 
 const transfer = kind === "redis" ? inRedis() : inPostgres();
-const drawn = fc.sample(fc.constantFrom("none", ...mistakes), { seed, numRuns: 100 });
+const drawn = await fc.sample(fc.constantFrom("none", ...mistakes), { seed, numRuns: 100 });
 
 for (let round = 0; !orders.finish; round++) {
   const [from, to] = [round % 3, (round + 1) % 3];

@@ -2,7 +2,7 @@
  * Tests the checkers on histories of a correct register, on mutated histories, and against a
  * brute-force checker.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { seed as firstSeed } from "../../kit/replay.ts";
@@ -228,9 +228,9 @@ describe("random histories", () => {
   });
 
   for (const mode of ["values", "revisions"] as const) {
-    test(`the search agrees with brute force (${mode})`, () => {
+    test(`the search agrees with brute force (${mode})`, async () => {
       const seen = { ok: 0, illegal: 0 };
-      fc.assert(
+      await fc.assert(
         fc.property(
           fc.nat(0xffff_ffff),
           fc.integer({ min: 1, max: 7 }),

@@ -2,7 +2,7 @@
  * Random foundings, drills, takeovers, crashes and outages in one backup location. The model knows
  * only what operators did, and never reads a file. The nodes know only the files.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { findInCatalog, readCatalog } from "../../../src/backup/catalog.ts";
 import { LocationUnavailable } from "../../../src/backup/location.ts";
@@ -152,7 +152,7 @@ test("two stores never serve where both can see the location, and only a takeove
   const seen = new Set();
   const steps = fc.array(fc.tuple(step, fc.boolean()), { minLength: 8, maxLength: 25 });
   await fc.assert(
-    fc.asyncProperty(steps, fc.infiniteStream(fc.nat(12)), async (all, delays) => {
+    fc.property(steps, fc.iterator(fc.nat(12), { minLength: Infinity }), async (all, delays) => {
       const world = new World(delays, seen);
       for (const [one, backsUp] of all) {
         await run(world, one);

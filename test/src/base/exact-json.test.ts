@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   DeepJson,
@@ -19,15 +19,15 @@ const inexact = [
   "1.5e+999",
 ];
 
-test("values without inexact numbers parse and serialize as with JSON", () => {
+test("values without inexact numbers parse and serialize as with JSON", async () => {
   const isSame = (value: unknown) => {
     const text = JSON.stringify(value);
     expect(exactJson.parse(text)).toEqual(JSON.parse(text));
     expect(exactJson.stringify(value)).toBe(text);
     expect(exactJson.stringify(value, (_, same) => same, 2)).toBe(JSON.stringify(value, null, 2));
   };
-  fc.assert(fc.property(fc.jsonValue(), isSame));
-  fc.assert(fc.property(fc.double({ noDefaultInfinity: true, noNaN: true }), isSame));
+  await fc.assert(fc.property(fc.jsonValue(), isSame));
+  await fc.assert(fc.property(fc.double({ noDefaultInfinity: true, noNaN: true }), isSame));
   for (const text of [
     "1.50",
     "-0.25e2",
@@ -39,7 +39,7 @@ test("values without inexact numbers parse and serialize as with JSON", () => {
     expect(exactJson.parse(`[${text}]`), text).toEqual([Number(text)]);
 });
 
-test("an inexact number survives a round trip in any surrounding JSON", () => {
+test("an inexact number survives a round trip in any surrounding JSON", async () => {
   for (const text of inexact) expect(exactJson.parse(text), text).toEqual(new ExactNumber(text));
   const name = fc.constantFrom(
     "a",
@@ -67,7 +67,7 @@ test("an inexact number survives a round trip in any surrounding JSON", () => {
       .array(fc.tuple(name, tie("json")), { maxLength: 4 })
       .map((fields) => Object.fromEntries(fields)),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(json, (value) => {
       const text = exactJson.stringify(value);
       expect(exactJson.stringify(exactJson.parse(text))).toBe(text);
@@ -102,7 +102,7 @@ test("invalid JSON is rejected as by JSON.parse", () => {
   expect(() => exactJson.stringify(1n)).toThrow(TypeError);
 });
 
-test("a value is found exactly if JavaScript would respell its number", () => {
+test("a value is found exactly if JavaScript would respell its number", async () => {
   const number = fc.stringMatching(
     /^-?(0|[19][015]{0,23})(\.0{0,8}[015]{1,8})?([eE][+-]?[0-9]{1,2})?$/,
   );
@@ -111,7 +111,7 @@ test("a value is found exactly if JavaScript would respell its number", () => {
     const stored = spelledValues(body, 1, 1)[0]?.text ?? exactJson.stringify(exactJson.parse(text));
     expect([stored, jsonAsWritten.stringify(jsonAsWritten.parse(text))]).toEqual([text, text]);
   };
-  fc.assert(fc.property(number, isFound), { numRuns: sized(500, 2_000) });
+  await fc.assert(fc.property(number, isFound), { numRuns: sized(500, 2_000) });
 });
 
 test("spelled values are found by their path, and the last of two members with one name wins", () => {

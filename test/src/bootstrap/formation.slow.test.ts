@@ -2,7 +2,7 @@
  * Model-checks cluster formation: every schedule for small clusters, and random ones for larger
  * clusters. Mutants of the rules show that the search can find bugs.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   admissionError,
@@ -175,8 +175,8 @@ describe("every schedule", () => {
 
 describe("random schedules", () => {
   for (const size of [3, 5]) {
-    test(`of ${size} nodes are safe under every kind of fault`, () => {
-      fc.assert(
+    test(`of ${size} nodes are safe under every kind of fault`, async () => {
+      await fc.assert(
         fc.property(actions(size), (schedule) => {
           let world = firstWorld(size);
           for (const action of schedule) world = step(world, action, realRules);

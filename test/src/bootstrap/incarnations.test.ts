@@ -2,7 +2,7 @@
  * Incarnations distinguish a data directory from its copies. No schedule may let two of them send
  * Raft messages at once, or an older one after a newer one.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { IncarnationRegister, type PeerContext } from "../../../src/bootstrap/incarnations.ts";
@@ -86,7 +86,7 @@ describe("an incarnation", () => {
       expect(told(register, met.start())).toMatch("remembered");
   });
 
-  test("is accepted whichever earlier incarnation a peer remembers, however many crashed before they learned that they were accepted", () => {
+  test("is accepted whichever earlier incarnation a peer remembers, however many crashed before they learned that they were accepted", async () => {
     const property = fc.property(
       fc.array(fc.nat(9), { minLength: 40, maxLength: 120 }),
       fc.nat(10),
@@ -103,7 +103,7 @@ describe("an incarnation", () => {
         }
       },
     );
-    fc.assert(property, { numRuns: sized(10, 30) });
+    await fc.assert(property, { numRuns: sized(10, 30) });
   });
 
   test("is accepted by its number by a peer that missed more incarnations than the history holds", () => {
@@ -197,7 +197,7 @@ const step = (kind: fc.Arbitrary<Step["kind"]>) =>
     peer: fc.integer({ min: 0, max: 1 }),
   });
 
-test("no peer accepts two incarnations of one directory at once, or one that does not descend from all it has accepted", () => {
+test("no peer accepts two incarnations of one directory at once, or one that does not descend from all it has accepted", async () => {
   const kinds = fc.constantFrom<Step["kind"]>(
     "start",
     "start",
@@ -209,7 +209,7 @@ test("no peer accepts two incarnations of one directory at once, or one that doe
     "copy",
     "restartPeer",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step(kinds), { maxLength: 80 }), (schedule) => {
       const world = new CopyWorld();
       for (const [activeMs, played] of schedule.entries()) world.play(played, activeMs);
@@ -218,7 +218,7 @@ test("no peer accepts two incarnations of one directory at once, or one that doe
   );
 });
 
-test("a directory that runs alone is never rejected permanently, whenever it stops", () => {
+test("a directory that runs alone is never rejected permanently, whenever it stops", async () => {
   const kinds = fc.constantFrom<Step["kind"]>(
     "start",
     "stop",
@@ -226,7 +226,7 @@ test("a directory that runs alone is never rejected permanently, whenever it sto
     "callUnheard",
     "restartPeer",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step(kinds), { maxLength: 10 * historyLengthMax }), (schedule) => {
       const world = new CopyWorld();
       for (const played of schedule) world.play({ ...played, copy: 0 }, 0);

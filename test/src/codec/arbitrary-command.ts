@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { protections } from "../../../src/base/protections.ts";
 import type { Origin } from "../../../src/machine/audit.ts";
 import {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import {
   createWriter,
@@ -58,8 +58,8 @@ describe("encoding and decoding", () => {
     expect(arbitraryKinds.toSorted()).toEqual(kindsByTag.toSorted());
   });
 
-  test.each(kindsByTag)("every %s survives a round trip", (kind) => {
-    fc.assert(
+  test.each(kindsByTag)("every %s survives a round trip", async (kind) => {
+    await fc.assert(
       fc.property(
         fc.option(arbitraryName),
         arbitraryBodyOf(kind),
@@ -403,13 +403,13 @@ describe("the decoder rejects", () => {
     });
   }
 
-  test("random bytes that are not a canonical encoding", () => {
+  test("random bytes that are not a canonical encoding", async () => {
     // Only short runs of small numbers have a chance to decode.
     const plausible = fc
       .array(fc.constantFrom(0, 0, 1, 1, 2, 97, 128, 129), { maxLength: 5 })
       .map((fields) => [...fields, 0]);
     const content = fc.oneof(fc.uint8Array({ maxLength: 60 }), plausible);
-    fc.assert(
+    await fc.assert(
       fc.property(content, fc.nat(kindsByTag.length - 1), (random, kind) => {
         const written = Uint8Array.of(2, kind, ...random);
         if (holdsCommand(written)) expectCanonical(written);
@@ -420,7 +420,7 @@ describe("the decoder rejects", () => {
 
   test("mutated commands that are not a canonical encoding", {
     timeout: 120_000,
-  }, () => {
+  }, async () => {
     // Capturing unused stack traces would take most of the time.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
@@ -429,11 +429,12 @@ describe("the decoder rejects", () => {
     });
     const random = seededRandom(seed);
     const below = (end: number) => Math.floor(random() * end);
-    const originals = kindsByTag.flatMap((kind) =>
-      fc
-        .sample(fc.tuple(fc.option(arbitraryName), arbitraryBodyOf(kind)), sized(3, 12))
-        .map(([by, body]) => encodeCommand({ caller: null, request: by, body })),
-    );
+    const originals = [];
+    for (const kind of kindsByTag) {
+      const command = fc.tuple(fc.option(arbitraryName), arbitraryBodyOf(kind));
+      for (const [by, body] of await fc.sample(command, { numRuns: sized(3, 12) }))
+        originals.push(encodeCommand({ caller: null, request: by, body }));
+    }
     const rounds = sized(5_000, 100_000);
     let taken = 0;
     for (let round = 0; round < rounds; round += 1) {

@@ -1,5 +1,5 @@
 /** The cache must match the tables on disk, whatever was written, evicted or replaced. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { CachedTables } from "../../../src/machine/state/cached-tables.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
@@ -24,8 +24,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("replace" as const) }) },
 );
 
-test("a read finds the last write, or the row of a state that replaced the current one", () => {
-  fc.assert(
+test("a read finds the last write, or the row of a state that replaced the current one", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (steps) => {
       const base = new MemoryTables();
       const staged = new StagedTables(base);

@@ -2,7 +2,7 @@
  * With a memory of three requests: a request that carries its client's position executes at most
  * once, however late it is retried, and a new request executes.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import type { CommandBody } from "../../../src/machine/command.ts";
 import { initialMeta, readMeta } from "../../../src/machine/state/meta.ts";
@@ -71,9 +71,9 @@ const step = fc.oneof(
 );
 
 describe("a request that carries the position its client had seen", () => {
-  test("executes at most once however it is retried, and executes the first time unless others were forgotten since", () => {
+  test("executes at most once however it is retried, and executes the first time unless others were forgotten since", async () => {
     const counts = { carriedOut: 0, remembered: 0, forgotten: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
         const fixture = fixtureOf();
         const begun: Sent[] = [];

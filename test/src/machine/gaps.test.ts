@@ -1,5 +1,5 @@
 /** Range reads over deleted rows that are still on disk: what they return, and what they cost. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { prefixEnd } from "../../../src/machine/state/keys.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
@@ -33,8 +33,8 @@ class CountingTables extends MemoryTables {
   }
 }
 
-test("a range read returns the right rows at every point of a checkpoint, and reads no deleted one", () => {
-  fc.assert(
+test("a range read returns the right rows at every point of a checkpoint, and reads no deleted one", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 80, maxLength: 120 }), (steps) => {
       const [base, plain] = [new CountingTables(), new MemoryTables()];
       for (const tables of [base, plain]) for (const name of keys) tables.put(table, name, "old");
@@ -90,10 +90,10 @@ test("rows that are deleted in order share their seeks", () => {
   expect([...staged.range(table, { limit: 1 })]).toEqual([["2000", "row"]]);
 });
 
-test("exactly the keys with a prefix lie between it and its end", () => {
+test("exactly the keys with a prefix lie between it and its end", async () => {
   const unit = fc.constantFrom("a", "b", "\ud7ff", "\ue000", "\uffff", "😀", "\u{10FFFF}");
   const text = fc.string({ unit, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, fc.boolean(), (prefix, other, isUnder) => {
       const [name, end] = [isUnder ? prefix + other : other, prefixEnd(prefix)];
       const isBetween =

@@ -1,6 +1,6 @@
 /** Generates random histories, and runs them on the naive model. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { at } from "../../../src/base/assert.ts";
 import type { AppliedEntry } from "../../../src/machine/apply.ts";
 import { type Grant, type PrincipalCaller, verbs } from "../../../src/machine/caller.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
@@ -50,7 +50,7 @@ function compare(tables: StagedTables): void {
   }
 }
 
-test("the identity index agrees with a scan, whenever it was built", () => {
+test("the identity index agrees with a scan, whenever it was built", async () => {
   const property = fc.property(fc.array(step, { minLength: 40, maxLength: 60 }), (steps) => {
     const disk = new MemoryTables();
     const tables = new StagedTables(disk);
@@ -63,5 +63,5 @@ test("the identity index agrees with a scan, whenever it was built", () => {
       } else apply(tables, next);
     }
   });
-  fc.assert(property, { numRuns: 100 });
+  await fc.assert(property, { numRuns: 100 });
 });

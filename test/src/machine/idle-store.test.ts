@@ -2,7 +2,7 @@
  * While the state has a backlog, the leader appends empty entries without a pause. So every backlog
  * must end, whatever order the clean-ups came in. `SEED` and `RUNS` try other orders.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { hasBacklog } from "../../../src/machine/reads/lookups.ts";
 import { readMeta } from "../../../src/machine/state/meta.ts";
@@ -54,7 +54,7 @@ test("a review that must be repeated ends if no kept version is left", () => {
   expectBacklogToEnd(machine);
 });
 
-test("after any deletes, compactions and policies, an idle store stops asking for entries", () => {
+test("after any deletes, compactions and policies, an idle store stops asking for entries", async () => {
   const folders = ["a/", "b/", "c/", "d/"];
   const count = fc.oneof(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 9, max: 150 }));
   const step = fc.tuple(fc.constantFrom(...Object.keys(steps)), fc.constantFrom(...folders), count);
@@ -73,7 +73,10 @@ test("after any deletes, compactions and policies, an idle store stops asking fo
     for (const [name, folder, count] of after) steps[name](machine, folder, count);
     expectBacklogToEnd(machine);
   });
-  fc.assert(property, { numRuns: Number(process.env.RUNS ?? sized(10, 60)), endOnFailure: true });
+  await fc.assert(property, {
+    numRuns: Number(process.env.RUNS ?? sized(10, 60)),
+    endOnFailure: true,
+  });
 });
 
 test("an idle store goes on to drop history that exceeds its space", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, expect, test } from "vitest";
 import type { Result } from "../../../src/base/result.ts";
 import { readChanges } from "../../../src/machine/config/change-log.ts";
@@ -165,12 +165,12 @@ test("kept versions go first when the quota is short, and never cause a write to
   expect(countState(machine.tables)).toEqual({ used, past });
 });
 
-test("whatever is written, deleted and compacted, the last versions of each key are there in the end", () => {
+test("whatever is written, deleted and compacted, the last versions of each key are there in the end", async () => {
   const step = fc.record({
     key: fc.nat(3),
     kind: fc.constantFrom("put", "put", "put", "remove", "pass"),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(step, { maxLength: 60 }),
       fc.integer({ min: 1, max: 5 }),

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import * as keys from "../../../src/machine/state/keys.ts";
 import { compareKeys } from "../../../src/machine/state/tables.ts";
@@ -19,8 +19,8 @@ function sign(value: number): number {
 }
 
 describe("a key", () => {
-  test("of history sorts by name, then by revision, among those that ended at about the same time", () => {
-    fc.assert(
+  test("of history sorts by name, then by revision, among those that ended at about the same time", async () => {
+    await fc.assert(
       fc.property(name, count, name, count, (nameA, a, nameB, b) => {
         const order =
           Math.floor(a / 16_384) - Math.floor(b / 16_384) || compareKeys(nameA, nameB) || a - b;
@@ -37,8 +37,8 @@ describe("a key", () => {
     );
   });
 
-  test("parses back into its parts", () => {
-    fc.assert(
+  test("parses back into its parts", async () => {
+    await fc.assert(
       fc.property(name, count, count, (text, a, b) => {
         const [revision, ticket, deadlineMs] = [toRevision(a), toTicket(a), toClusterTimeMs(b)];
         const leaseId = leaseIdAt(revision);
@@ -63,8 +63,8 @@ describe("a key", () => {
     );
   });
 
-  test("lies within the range of its own name and of no other", () => {
-    fc.assert(
+  test("lies within the range of its own name and of no other", async () => {
+    await fc.assert(
       fc.property(name, name, count, (own, other, ticket) => {
         const key = keys.waiterKey(own, toTicket(ticket));
         const { from = "", below = "" } = keys.waitersOf(other);

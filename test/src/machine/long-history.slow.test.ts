@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { readChanges } from "../../../src/machine/config/change-log.ts";
 import { deletedKeptMs, reviewIntervalMs } from "../../../src/machine/limits.ts";
@@ -54,7 +54,7 @@ function settle(): void {
 
 function versionsOf(key: string) {
   const versions = [];
-  for (let before = null; ; ) {
+  for (let before = null; ;) {
     const { items, next } = answer(machine.tables, {
       kind: "configHistory",
       key,
@@ -84,7 +84,7 @@ function listAt(prefix: string, revision: number) {
 function changesSince(prefix: string, from: { revision?: number; wallTimeMs?: number }, limit = 1) {
   const since = { revision: 0, wallTimeMs: 0, ...from };
   const found = { items: [], isComplete: true };
-  for (let after = null; ; ) {
+  for (let after = null; ;) {
     const page = answer(machine.tables, {
       kind: "configChanges",
       prefix,
@@ -371,7 +371,7 @@ describe("when the quota is short", () => {
   });
 });
 
-test("after any writes, across the upgrade, history holds each key's last versions and never returns a wrong result", () => {
+test("after any writes, across the upgrade, history holds each key's last versions and never returns a wrong result", async () => {
   const kind = fc.constantFrom(
     "put",
     "put",
@@ -388,7 +388,7 @@ test("after any writes, across the upgrade, history holds each key's last versio
     minLength: sized(60, 0),
     maxLength: 120,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(sized(15, 30)), (plans, upgradeAt) => {
       begin(5);
       let floor = 0;

@@ -1,6 +1,6 @@
 /** Runs random histories on the machine and on the naive model, and compares them. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
@@ -33,8 +33,10 @@ vi.mock("../../../src/machine/limits.ts", async (original) => ({
 const timeout = 120_000;
 
 describe("random histories", () => {
-  test("have the outcomes, changes, states and old states of the naive model", { timeout }, () => {
-    fc.assert(
+  test("have the outcomes, changes, states and old states of the naive model", {
+    timeout,
+  }, async () => {
+    await fc.assert(
       fc.property(steps(80), (plans) => {
         const model = new NaiveModel();
         const tables = newestTables();
@@ -56,15 +58,17 @@ describe("random histories", () => {
     );
   });
 
-  test("of contended locks have the outcomes and changes of the naive model", { timeout }, () => {
-    fc.assert(
+  test("of contended locks have the outcomes and changes of the naive model", {
+    timeout,
+  }, async () => {
+    await fc.assert(
       fc.property(lockSteps(100), (plans) => expectSameRun(new NaiveModel(), plans)),
       { numRuns: sized(40, 400) },
     );
   });
 
-  test("read the same after compaction, at every revision that it left", () => {
-    fc.assert(
+  test("read the same after compaction, at every revision that it left", async () => {
+    await fc.assert(
       fc.property(steps(60), fc.nat(), (plans, pick) => {
         const model = new NaiveModel();
         const tables = newestTables();
@@ -106,12 +110,12 @@ describe("random histories", () => {
     );
   });
 
-  test("end in the same state however they are batched and whatever of them is on disk", () => {
+  test("end in the same state however they are batched and whatever of them is on disk", async () => {
     const cuts = fc.array(fc.record({ length: fc.integer({ min: 1, max: 9 }), disk: fc.nat(2) }), {
       minLength: 80,
       maxLength: 80,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(steps(80), cuts, (plans, batchCuts) => {
         const model = new NaiveModel();
         const steps = plans.map((one, i) => stepModel(model, one, i + 1));

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Chunk, ChunkAppender, ChunkReader, mapChunk } from "../../../src/bytes/chunks.ts";
 import { Packer, Unpacker } from "../../../src/bytes/packing.ts";
@@ -29,9 +29,9 @@ const { value: plainValue } = fc.letrec((tie) => ({
   ),
 }));
 
-test("plain data is read back as it was packed", () => {
+test("plain data is read back as it was packed", async () => {
   const packer = new Packer();
-  fc.assert(
+  await fc.assert(
     fc.property(plainValue, (value) => {
       packer.value(value);
       const reader = new Unpacker(packer.take());
@@ -41,9 +41,9 @@ test("plain data is read back as it was packed", () => {
   );
 });
 
-test("plucking a field finds it in each item, and not in the item's other fields", () => {
+test("plucking a field finds it in each item, and not in the item's other fields", async () => {
   const item = fc.dictionary(fc.constantFrom("key", "reason", "other"), plainValue);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(item, { maxLength: 3 }), (items) => {
       const packer = new Packer();
       packer.value(items);
@@ -60,13 +60,13 @@ test("a truncated record is an error, not a hang", () => {
   expect(() => new Unpacker(Uint8Array.of(0x80)).integer()).toThrow("the bytes end at 1");
 });
 
-test("appending to a chunk or removing from it never changes an earlier view", () => {
+test("appending to a chunk or removing from it never changes an earlier view", async () => {
   const step = fc.record({
     from: fc.nat(),
     size: fc.constantFrom(0, 10, 70_000),
     remove: fc.option(fc.nat(), { freq: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const [appender, packer] = [new ChunkAppender(), new Packer()];
       const views: { chunk: Chunk | undefined; numbers: number[] }[] = [

@@ -1,5 +1,5 @@
 /** Compares views with plain copies: later writes must not change what a view shows. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { PastRows, type PastView } from "../../../src/machine/state/past-rows.ts";
 import type { KeyRange } from "../../../src/machine/state/tables.ts";
@@ -42,8 +42,8 @@ function setUp(rowsMax: number) {
 }
 
 describe("a view of the past", () => {
-  test("shows the state at its opening", () => {
-    fc.assert(
+  test("shows the state at its opening", async () => {
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 60, size: "max" }), range, (actions, wanted) => {
         const { tables, past, put, remove } = setUp(1_000);
         const views: { view: PastView; copy: MemoryTables }[] = [];

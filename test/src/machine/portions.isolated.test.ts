@@ -2,7 +2,7 @@
  * Compares the machine with the naive model on histories in which so much is due at once that
  * expiry takes several entries. Expired items must have no effect, and must end exactly once.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
@@ -51,8 +51,8 @@ describe("what is due and not ended yet", () => {
     expect(machine.tables.get("leases", leaseKey(leaseId("l2")))).toBeDefined();
   });
 
-  test("has no effect, and ends in order, once", { timeout }, () => {
-    fc.assert(
+  test("has no effect, and ends in order, once", { timeout }, async () => {
+    await fc.assert(
       fc.property(steps, (plans) => {
         const model = new NaiveModel(portions);
         const tables = newestTables();
@@ -70,8 +70,8 @@ describe("what is due and not ended yet", () => {
     );
   });
 
-  test("is found over rows that are deleted and still on disk", { timeout }, () => {
-    fc.assert(
+  test("is found over rows that are deleted and still on disk", { timeout }, async () => {
+    await fc.assert(
       fc.property(steps, (plans) => {
         const model = new NaiveModel(portions);
         const base = newestTables();
@@ -91,8 +91,8 @@ describe("what is due and not ended yet", () => {
   });
 });
 
-test("contended locks change as in the naive model while expiry lags", { timeout }, () => {
-  fc.assert(
+test("contended locks change as in the naive model while expiry lags", { timeout }, async () => {
+  await fc.assert(
     fc.property(lockSteps(100), (plans) => expectSameRun(new NaiveModel(portions), plans)),
     { numRuns: sized(40, 400) },
   );

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import { anyone } from "../../../src/machine/caller.ts";
@@ -59,7 +59,7 @@ function setQuota(quotaBytes: number): void {
 /** All pages of a query, and the rows that they read. */
 function readAll(query) {
   const all = { items: [], rows: 0, isComplete: true, error: undefined };
-  for (let after = null; ; ) {
+  for (let after = null; ;) {
     const page = { limit: 100, bytesMax: 1e6, ...query, after };
     const context = { caller: anyone, wallTimeMs: 0, elapsedMs: 0 };
     const { result, cost } = runQuery(machine.tables, page, context);
@@ -195,7 +195,7 @@ test("a change is found by its time although the next leader's clock is behind",
   expect(found()).toEqual(["a/ahead"]);
 });
 
-test("after any writes, across the upgrade, changes and rollbacks are right or say that they cannot be", () => {
+test("after any writes, across the upgrade, changes and rollbacks are right or say that they cannot be", async () => {
   const part = fc.constantFrom("a", "b", "c", "/", "/", "😀", "😁");
   const key = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join(""));
   const kind = fc.constantFrom(
@@ -207,7 +207,7 @@ test("after any writes, across the upgrade, changes and rollbacks are right or s
     "month",
   );
   const steps = fc.array(fc.record({ kind, key }), { minLength: 60, maxLength: 200, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.nat(59), fc.boolean(), (plans, upgradeAt, isShort) => {
       begin(6);
       if (isShort) setQuota(80_000);

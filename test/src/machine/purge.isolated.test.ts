@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { readChanges } from "../../../src/machine/config/change-log.ts";
 import { endedVersions } from "../../../src/machine/config/history.ts";
@@ -46,13 +46,13 @@ function expectExactCounts({ tables }: MachineFixture): void {
   expect(readChanges(tables, limits).ok).toBe(true);
 }
 
-test("a purge leaves no stored version of the key, while compaction moves versions between its pages", () => {
+test("a purge leaves no stored version of the key, while compaction moves versions between its pages", async () => {
   const step = fc.record({
     key: fc.constantFrom("k", "k", "k", "_staged/k", "kk"),
     // A deletion, a packed version, or one that needs a row.
     size: fc.constantFrom(null, 1, 1, 1, 1, 1, 2_000),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 120, size: "max" }), (steps) => {
       const machine = machineAt(clusterVersionSupported);
       for (const { key, size } of steps) {

@@ -3,7 +3,7 @@
  * space.
  */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { quotaBytesDefault, requestsMax } from "../../../src/machine/limits.ts";
@@ -256,8 +256,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("lease" as const), ms: fc.nat(3_000) }) },
 );
 
-test("whatever is written and deleted, the count is that of the rows, and never far beyond the quota", () => {
-  fc.assert(
+test("whatever is written and deleted, the count is that of the rows, and never far beyond the quota", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 150 }), (steps) => {
       const quota = 60_000;
       const fixture = fixtureOf(quota);

@@ -2,7 +2,7 @@
  * No query may take more than a few milliseconds, however large its subject. Every row read is
  * counted, found or not, and every list still completes without omissions.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Query } from "../../../src/machine/query.ts";
 import { keyAfter } from "../../../src/machine/state/keys.ts";
@@ -61,7 +61,7 @@ function walk(
 ) {
   const names: string[] = [];
   let pages = 0;
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const asked = { ...query, after } as typeof query;
     expect(rowsOf(tables, asked)).toBeLessThanOrEqual(rowsMax);
     const page = answer(tables, asked);
@@ -173,7 +173,7 @@ describe("a lock whose whole queue is due", () => {
   });
 });
 
-test("no query reads more than a bounded number of rows", () => {
+test("no query reads more than a bounded number of rows", async () => {
   const keys = ["", "a", "k/", "k/1/", "k/3/699", keyAfter("k/3/699"), "l", "long", "z", "zz"];
   const place = fc.constantFrom(...keys);
   const after = fc.option(place.filter((key) => key !== ""));
@@ -240,7 +240,7 @@ test("no query reads more than a bounded number of rows", () => {
     fc.record({ ...of, kind: fc.constant(kind) }),
   );
   const query = fc.oneof(...kinds) as fc.Arbitrary<Query>;
-  fc.assert(
+  await fc.assert(
     fc.property(query, (asked) => {
       expect(rowsOf(tables, asked)).toBeLessThanOrEqual(rowsMax);
     }),

@@ -2,7 +2,7 @@
  * Runs random histories with policies, approvals, pins and compactions on the machine and on the
  * naive model.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { at } from "../../../src/base/assert.ts";
 import { applyEntries } from "../../../src/machine/apply.ts";
@@ -32,7 +32,7 @@ const all = {
   bytesMax: 1_000_000,
 } as const;
 
-test("under policies and pins the machine rejects, writes and forgets what the naive model does", () => {
+test("under policies and pins the machine rejects, writes and forgets what the naive model does", async () => {
   const met = new Set<string>();
   const property = fc.property(ruledSteps(120), (plans) => {
     const [model, tables] = [new NaiveModel(), newestTables()];
@@ -72,9 +72,9 @@ test("under policies and pins the machine rejects, writes and forgets what the n
     "approved",
   ];
   const missing = () => cases.filter((one) => !met.has(one));
-  fc.assert(property, { numRuns: sized(20, 200) });
+  await fc.assert(property, { numRuns: sized(20, 200) });
   // Some seeds need further histories to reach every case.
   for (let round = 1; round <= 100 && missing().length > 0; round++)
-    fc.assert(property, { numRuns: 5, seed: seed + 1_000 * round });
+    await fc.assert(property, { numRuns: 5, seed: seed + 1_000 * round });
   expect(missing()).toEqual([]);
 });

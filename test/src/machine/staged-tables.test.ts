@@ -1,6 +1,6 @@
 /** Compares the staged layers with a plain map. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { OrderedMap } from "../../../src/machine/state/ordered-map.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
@@ -60,8 +60,8 @@ const step = fc.oneof(
 );
 
 describe("staged tables", () => {
-  test("read like a plain map, whatever of them is on disk", () => {
-    fc.assert(
+  test("read like a plain map, whatever of them is on disk", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
         const base = new MemoryTables();
         const staged = new StagedTables(base);

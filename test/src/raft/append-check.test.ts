@@ -1,7 +1,7 @@
 /**
  * Table tests for AppendEntries: the check in figure 3.1, rejection hints, and the resulting log.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { agreeIndex, append, compact, snapshotMetaAt } from "../../../src/raft/log.ts";
 import {
@@ -227,7 +227,7 @@ describe("agreeIndex finds the last index within the given index and term", () =
     });
   }
 
-  test("matches a linear search in any log, compacted or not, durable or not", () => {
+  test("matches a linear search in any log, compacted or not, durable or not", async () => {
     // fc.double draws evenly from the representable numbers, and nearly all of those are tiny.
     const share = fc.nat(10).map((tenths) => tenths / 10);
     const arbitrary = fc.record({
@@ -239,7 +239,7 @@ describe("agreeIndex finds the last index within the given index and term", () =
       at: fc.integer({ min: 0, max: 45 }),
       upTo: fc.integer({ min: 0, max: 10 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, ({ terms, cutShare, durableShare, at, upTo }) => {
         const durable = Math.floor(durableShare * terms.length);
         const cut = Math.floor(cutShare * durable);

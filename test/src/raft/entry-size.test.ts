@@ -2,7 +2,7 @@
  * Every byte limit relies on `entryBytes` bounding an entry's size on the wire and on disk. A
  * leader must also never create a membership that its peers would reject.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { assert } from "../../../src/base/assert.ts";
 import {
@@ -113,8 +113,8 @@ const payload: fc.Arbitrary<Payload> = fc.oneof(
 );
 
 describe("an entry", () => {
-  test("has an entryBytes that closely bounds its size on the wire and on disk", () => {
-    fc.assert(
+  test("has an entryBytes that closely bounds its size on the wire and on disk", async () => {
+    await fc.assert(
       fc.property(payload, (drawn) => {
         const held = largest(drawn);
         const sent = frameOf([held, largest(drawn, receivedIndexMax + 1)]) - frameOf([held]);
@@ -155,7 +155,7 @@ test("the entries from hundreds of learner changes are sent in batches that fit 
     entries,
     snapshot: undefined,
   });
-  for (let from = 1; from <= entries.length; ) {
+  for (let from = 1; from <= entries.length;) {
     const batch = readerOf(disk).entries({
       from: index(from),
       to: index(entries.length),
@@ -179,7 +179,7 @@ describe("a leader", () => {
 
   function commitAll(fixture: Fixture): void {
     const { raft } = fixture;
-    for (let last = 0; last < raft.log.durableIndex; ) {
+    for (let last = 0; last < raft.log.durableIndex;) {
       last = raft.log.durableIndex;
       stepDurably(
         fixture,
@@ -226,7 +226,7 @@ describe("a leader", () => {
     }
   });
 
-  test("never creates an invalid membership, for any change", () => {
+  test("never creates an invalid membership, for any change", async () => {
     const ids = ["n1", "n2", "n3", "x1", "x2", "x3"].map(toNodeId);
     const id = fc.constantFrom(...ids);
     // Without `force`, most changes of voters would fail for lack of a live majority.
@@ -241,7 +241,7 @@ describe("a leader", () => {
       learners: fc.uniqueArray(fc.constantFrom(...ids.slice(3))),
       removed: fc.integer({ min: memberIdsMax - 7, max: memberIdsMax - 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lists, change, ({ learners, removed }, wanted) => {
         const fixture = createFixture({ membership: { learners } });
         lead(fixture);

@@ -4,7 +4,7 @@
  * not decrease. HOSTILE_RUNS sets the least number of runs, and SEED changes the seed.
  */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { MalformedBytes } from "../../../src/bytes/cursor.ts";
 import { decodeMessage, messageKinds } from "../../../src/codec/message-codec.ts";
@@ -357,7 +357,7 @@ const wanted = [
 
 test("no message makes a node fail an assertion, in runs that reach every role and rejection", {
   timeout: 600_000,
-}, () => {
+}, async () => {
   const property = fc.property(
     fc.constantFrom(...givens),
     opening,
@@ -365,9 +365,9 @@ test("no message makes a node fail an assertion, in runs that reach every role a
     (given, first, acts) => runNode([...first, ...acts], given),
   );
   const missing = () => wanted.filter((what) => !seen.has(what));
-  fc.assert(property, { numRuns: runs });
+  await fc.assert(property, { numRuns: runs });
   // Some cases take hundreds of runs on average, so the search continues until it has met them.
   for (let batch = 1; batch <= 200 && missing().length > 0; batch++)
-    fc.assert(property, { numRuns: 50, seed: seed * 1000 + batch });
+    await fc.assert(property, { numRuns: 50, seed: seed * 1000 + batch });
   expect(missing()).toEqual([]);
 });

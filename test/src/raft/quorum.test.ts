@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hasQuorum, quorumValue, voteResult } from "../../../src/raft/quorum.ts";
 import { type Membership, type NodeId, toNodeId } from "../../../src/raft/types.ts";
@@ -175,12 +175,12 @@ function isQuorum({ voters, votersOutgoing }: Membership, holders: readonly Node
   return halves.every((half) => holders.filter((id) => half.includes(id)).length > half.length / 2);
 }
 
-test("quorumValue is the highest value that a quorum has reached, for any membership", () => {
+test("quorumValue is the highest value that a quorum has reached, for any membership", async () => {
   const anyReached = fc.array(fc.nat({ max: 12 }), {
     minLength: ids.length,
     maxLength: ids.length,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyMembership, anyReached, (membership, reached) => {
       const value = (id: NodeId): number => reached[ids.indexOf(id)] ?? 0;
       const candidates = [0, ...reached].filter((least) =>
@@ -195,12 +195,12 @@ test("quorumValue is the highest value that a quorum has reached, for any member
   );
 });
 
-test("voteResult agrees with every outcome of the missing votes, for any membership", () => {
+test("voteResult agrees with every outcome of the missing votes, for any membership", async () => {
   const anyVotes = fc.array(fc.constantFrom(true, false, undefined), {
     minLength: ids.length,
     maxLength: ids.length,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyMembership, anyVotes, (membership, cast) => {
       const votes = new Map<NodeId, boolean>();
       for (const [position, vote] of cast.entries()) {

@@ -1,5 +1,5 @@
 import { Ajv2020 } from "ajv/dist/2020.js";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { compileSchema } from "../../../src/schemas/validator.ts";
@@ -45,7 +45,7 @@ describe("numbers are compared with every digit", () => {
     ],
   ]);
 
-  test("the verdicts agree with integer arithmetic", () => {
+  test("the verdicts agree with integer arithmetic", async () => {
     const units = fc.bigInt({ min: -(10n ** 22n), max: 10n ** 22n });
     const property = fc.property(
       units,
@@ -63,7 +63,7 @@ describe("numbers are compared with every digit", () => {
         ]).toEqual([offset <= 0n, offset === 0n, value % step === 0n]);
       },
     );
-    fc.assert(property, { numRuns: 150 });
+    await fc.assert(property, { numRuns: 150 });
   });
 });
 
@@ -268,7 +268,7 @@ describe("schemas that earlier releases stored for Ajv keep their meaning", () =
     ],
   ]);
 
-  test("random schemas give Ajv's verdicts", () => {
+  test("random schemas give Ajv's verdicts", async () => {
     const name = fc.constantFrom("a", "b", "ab");
     const count = fc.nat(3);
     const { value, schema } = fc.letrec((tie) => {
@@ -318,6 +318,6 @@ describe("schemas that earlier releases stored for Ajv keep their meaning", () =
           expect(ours(Buffer.from(JSON.stringify(one))) === null).toBe(theirs(one));
       },
     );
-    fc.assert(property, { numRuns: sized(60, 200) });
+    await fc.assert(property, { numRuns: sized(60, 200) });
   });
 });

@@ -1,6 +1,6 @@
 // Compares the hub with a reference model that checks every watch against every change.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { err, ok } from "../../../src/base/result.ts";
 import type { Change, ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
@@ -205,8 +205,8 @@ function notedTarget(prefix: string, seen: Set<string>): WatchTarget {
 }
 
 describe("the watch hub", () => {
-  test("delivers the same changes as a hub that checks every watch", () => {
-    fc.assert(
+  test("delivers the same changes as a hub that checks every watch", async () => {
+    await fc.assert(
       fc.property(
         fc.array(action, { maxLength: 60 }),
         fc.integer({ min: 1, max: 6 }),

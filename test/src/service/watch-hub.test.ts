@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { err, ok } from "../../../src/base/result.ts";
 import type { Change, ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
@@ -181,7 +181,7 @@ describe("a watch", () => {
     expect(hub.count).toBe(0);
   });
 
-  test("receives exactly the matching changes in order, however publishing and reading interleave", () => {
+  test("receives exactly the matching changes in order, however publishing and reading interleave", async () => {
     const action = fc.oneof(
       fc.record({
         kind: fc.constant("publish" as const),
@@ -189,7 +189,7 @@ describe("a watch", () => {
       }),
       fc.record({ kind: fc.constant("read" as const), batchesMax: fc.integer({ min: 1, max: 4 }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(action, { maxLength: 30 }),
         fc.integer({ min: 1, max: 6 }),
@@ -290,7 +290,7 @@ describe("watches with the same targets that resume", () => {
     expect(read).toHaveBeenCalledTimes(400 / limits.batchesMax);
   });
 
-  test("miss no change, wherever each starts", () => {
+  test("miss no change, wherever each starts", async () => {
     const step = fc.record({ matches: fc.boolean(), others: fc.nat(700), back: fc.nat(1_500) });
     const property = fc.property(fc.array(step, { minLength: 10 }), (steps) => {
       const { hub, publish, log } = setUp();
@@ -304,7 +304,7 @@ describe("watches with the same targets that resume", () => {
         expect(seen).toEqual(matching.filter((revision) => revision >= from));
       }
     });
-    fc.assert(property, { numRuns: 20 });
+    await fc.assert(property, { numRuns: 20 });
   });
 });
 

@@ -1,7 +1,7 @@
 // Reads paged snapshots while the state changes, and compares them with a full copy taken at the
 // opening.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { allPermissions } from "../../../src/machine/caller.ts";
 import type { WatchTarget } from "../../../src/machine/change.ts";
@@ -219,8 +219,8 @@ function readPage(
 const nothing = (): Content => ({ config: [], locks: [], leases: [] });
 
 describe("a paged snapshot", () => {
-  test("returns each item once, as it was at opening, whatever is written meanwhile", () => {
-    fc.assert(
+  test("returns each item once, as it was at opening, whatever is written meanwhile", async () => {
+    await fc.assert(
       fc.property(
         fc.array(action, { maxLength: 40 }),
         fc.array(target, { minLength: 1, maxLength: 4 }),

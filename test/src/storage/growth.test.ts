@@ -2,7 +2,7 @@
  * Compares the growth bound with LMDB's actual growth for random writes of all sizes, with and
  * without readers that pin old pages.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { open } from "lmdb";
 import { expect, test } from "vitest";
 import type { TableName } from "../../../src/machine/state/tables.ts";
@@ -52,7 +52,7 @@ test.each([4096, 16_384, 32_768])(
   async (pageSize) => {
     let closest = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(write, { minLength: 5, maxLength: 12 }), async (writes) => {
+      fc.property(fc.array(write, { minLength: 5, maxLength: 12 }), async (writes) => {
         const directory = memoryDirectory();
         await open(directory, { pageSize, overlappingSync: false, noSubdir: false }).close();
         const environment = await Environment.open(directory, {

@@ -1,7 +1,7 @@
 /**
  * Generates valid random messages of every kind.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { messageKinds } from "../../../src/codec/message-codec.ts";
 import { receivedIndexMax, termMax } from "../../../src/raft/limits.ts";
 import {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MalformedBytes } from "../../../src/bytes/cursor.ts";
 import {
@@ -23,9 +23,9 @@ function read(chunks: readonly Buffer[]): Buffer[] {
 }
 
 describe("frames", () => {
-  test("frames come out as they went in, wherever the stream is cut and whatever pings lie between", () => {
+  test("frames come out as they went in, wherever the stream is cut and whatever pings lie between", async () => {
     const payloads = fc.array(fc.uint8Array({ minLength: 1, maxLength: 400 }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         payloads,
         fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1 }),
@@ -86,11 +86,11 @@ describe("frames", () => {
     expect(payloadBytes).toBe(1048576);
   });
 
-  test("random streams throw MalformedBytes and nothing else", () => {
+  test("random streams throw MalformedBytes and nothing else", async () => {
     const noise = fc.uint8Array({ minLength: 1, maxLength: 40 });
     // Noise alone nearly always announces an oversize frame.
     const shortLength = fc.nat(60).map((length) => Uint8Array.of(0, 0, 0, length));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(noise, shortLength, noise.map(frame)), { maxLength: 10 }),
         (chunks) => {

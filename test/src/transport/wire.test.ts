@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { InvariantViolation } from "../../../src/base/assert.ts";
 import {
@@ -67,8 +67,8 @@ function decodeOrRefuse(payload: Buffer): "decoded" | "refused" {
 
 describe("what is sent is what arrives", () => {
   for (const kind of messageKinds) {
-    test(`${kind} survives the wire, whatever it carries`, () => {
-      fc.assert(
+    test(`${kind} survives the wire, whatever it carries`, async () => {
+      await fc.assert(
         fc.property(arbitraryMessage(kind), (message) => {
           expect(decodeMessage(payloadOf(message))).toStrictEqual(message);
         }),
@@ -106,22 +106,22 @@ describe("what is sent is what arrives", () => {
 });
 
 describe("what is not a message is rejected", () => {
-  test("random bytes throw MalformedBytes and nothing else", () => {
+  test("random bytes throw MalformedBytes and nothing else", async () => {
     const noise = fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes));
     // Noise alone fails at the kind or at the node ids.
     const afterHeader = fc
       .tuple(fc.nat(messageKinds.length - 1), noise)
       .map(([kind, bytes]) => Buffer.concat([written(kind, "n1", "n2", 7), bytes]));
     for (const payload of [noise, afterHeader])
-      fc.assert(
+      await fc.assert(
         fc.property(payload, (bytes) => void decodeOrRefuse(bytes)),
         { numRuns: sized(300, 2000) },
       );
   });
 
   for (const kind of messageKinds) {
-    test(`${kind} with one byte changed decodes to something valid or throws MalformedBytes`, () => {
-      fc.assert(
+    test(`${kind} with one byte changed decodes to something valid or throws MalformedBytes`, async () => {
+      await fc.assert(
         fc.property(
           arbitraryMessage(kind),
           fc.nat(),
@@ -137,8 +137,8 @@ describe("what is not a message is rejected", () => {
       );
     });
 
-    test(`${kind} cut short or continued is rejected`, () => {
-      fc.assert(
+    test(`${kind} cut short or continued is rejected`, async () => {
+      await fc.assert(
         fc.property(arbitraryMessage(kind), fc.nat(), (message, at) => {
           const payload = payloadOf(message);
           expect(decodeOrRefuse(payload.subarray(0, at % payload.byteLength))).toBe("refused");

@@ -1,5 +1,5 @@
 /** The histories of the model tests and the simulator's scenarios, as workloads to record. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isReserved } from "../../../src/machine/rule-keys.ts";
 import "../../kit/seed.ts";
 import * as admin from "../../simulation/clients/admin-scenarios.ts";
@@ -50,15 +50,15 @@ function runHistory(log: Recorder, plans: readonly histories.Plan[]): void {
 }
 
 function runScenario(log: Recorder, scenario: Scenario): void {
-  for (let step = scenario.next(); !step.done; ) {
+  for (let step = scenario.next(); !step.done;) {
     const { body, caller } = "body" in step.value ? step.value : { body: step.value };
     step = scenario.next(log.run(body, { caller }));
   }
 }
 
-function history(steps, seed: number, quotaBytes?: number): Workload {
+async function history(steps, seed: number, quotaBytes?: number): Promise<Workload> {
   // A sample's length is random.
-  const samples = fc.sample(steps(200), { seed, numRuns: 4 });
+  const samples = await fc.sample(steps(200), { seed, numRuns: 4 });
   const [longest] = samples.toSorted((a, b) => b.length - a.length);
   return (log) => {
     if (quotaBytes !== undefined) setQuota(log, quotaBytes);
@@ -91,15 +91,15 @@ function jobs(log: Recorder): void {
 }
 
 export const randomWorkloads: Record<string, Workload> = {
-  "random commands 1": history(histories.steps, 1),
-  "random commands 2": history(histories.steps, 2),
-  "random commands in a full store": history(histories.steps, 3, 9_000),
-  "random locks 1": history(histories.lockSteps, 1),
-  "random locks 2": history(histories.lockSteps, 2),
-  "random locks 3": history(histories.lockSteps, 3),
-  "random policies 1": history(histories.ruledSteps, 1),
-  "random policies 2": history(histories.ruledSteps, 2),
-  "random policies in a full store": history(histories.ruledSteps, 3, 14_000),
+  "random commands 1": await history(histories.steps, 1),
+  "random commands 2": await history(histories.steps, 2),
+  "random commands in a full store": await history(histories.steps, 3, 9_000),
+  "random locks 1": await history(histories.lockSteps, 1),
+  "random locks 2": await history(histories.lockSteps, 2),
+  "random locks 3": await history(histories.lockSteps, 3),
+  "random policies 1": await history(histories.ruledSteps, 1),
+  "random policies 2": await history(histories.ruledSteps, 2),
+  "random policies in a full store": await history(histories.ruledSteps, 3, 14_000),
   administration: administration(1, 1e9),
   "administration in a full store": administration(2, 25_000),
   jobs,

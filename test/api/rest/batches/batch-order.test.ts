@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { BatchOperation } from "../../../../api/rest/batches/batch-operations.ts";
 import { BatchOrder } from "../../../../api/rest/batches/batch-routes.ts";
@@ -22,7 +22,7 @@ function areOrdered(one: Drawn, other: Drawn): boolean {
 
 test("an operation starts exactly when all its predecessors have completed", async () => {
   const batch = fc.array(fc.tuple(operation, fc.nat()), { maxLength: 12 });
-  const property = fc.asyncProperty(batch, async (drawn) => {
+  const property = fc.property(batch, async (drawn) => {
     const operations: readonly Drawn[] = drawn.map(([one]) => one);
     const order = new BatchOrder();
     const [running, ended] = [new Map<number, (answer: string) => void>(), new Set<number>()];

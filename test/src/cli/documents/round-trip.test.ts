@@ -1,6 +1,6 @@
 /** What goes in comes out the same, or a message names the key. */
 import { execFileSync } from "node:child_process";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { keyError } from "../../../../api/contract/key-path.ts";
 import type { ConfigItem } from "../../../../openapi/client/index.ts";
@@ -84,10 +84,10 @@ test.each([
   ["yaml", "nested"],
   ["json", "nested"],
   ["env", "flat"],
-] as const)("an export in %s, %s, is applied as it was stored", (format, layout) => {
+] as const)("an export in %s, %s, is applied as it was stored", async (format, layout) => {
   let unchanged = 0;
   for (const drawn of format === "env" ? [itemsOf, variables] : [itemsOf])
-    fc.assert(
+    await fc.assert(
       fc.property(drawn, (items) => {
         const { bytes, messages } = exported(items, { format, layout });
         if (layout === "revisioned") expect(messages).toEqual([]);
@@ -136,9 +136,9 @@ test.each([
   ["yaml", true],
 ] as const)(
   "a flattened document is exported in %s with its structure, or a name is reported (--keep-names: %s)",
-  (format, keepNames) => {
+  async (format, keepNames) => {
     let same = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(documents, (document) => {
         const warnings: string[] = [];
         const warn = (message: string) => warnings.push(message);
@@ -195,10 +195,10 @@ test.skipIf(lacks("bash", "zsh")).each([
   ["env", "sh"],
   ["env", "bash"],
   ["env", "zsh"],
-] as const)("an export with --format %s gives %s the stored values", (format, shell) => {
+] as const)("an export with --format %s gives %s the stored values", async (format, shell) => {
   const lines: Buffer[] = [];
   const expected: string[] = [];
-  const values = fc.sample(text, { numRuns: runs.numRuns * 4 });
+  const values = await fc.sample(text, { numRuns: runs.numRuns * 4 });
   for (const value of ["it's $5 off $(echo x)", "it's", ...values]) {
     const item = { key: "p/V", value, contentType: "application/json" } as ConfigItem;
     const { bytes, messages } = exported([item], { format, layout: "flat" });
@@ -227,8 +227,8 @@ const content = fc.oneof(
     .map(([value, end]) => Buffer.from(exactJson.stringify(value) + end)),
 );
 
-test("a Redis string is imported with all of its bytes", () => {
-  fc.assert(
+test("a Redis string is imported with all of its bytes", async () => {
+  await fc.assert(
     fc.property(fileName, content, (key, bytes) => {
       const messages: string[] = [];
       const { value } = typedString(key, bytes, (message) => messages.push(message));
@@ -241,8 +241,8 @@ test("a Redis string is imported with all of its bytes", () => {
   );
 });
 
-test("put --file keeps the bytes of a file, apart from the line break that get prints", () => {
-  fc.assert(
+test("put --file keeps the bytes of a file, apart from the line break that get prints", async () => {
+  await fc.assert(
     fc.property(fileName, content, (file, bytes) => {
       const typed = verbatimFile(file, bytes, undefined);
       fc.pre(typed?.ok === true);
@@ -256,11 +256,11 @@ test("put --file keeps the bytes of a file, apart from the line break that get p
   );
 });
 
-test("a TOML number keeps its digits under any header", () => {
+test("a TOML number keeps its digits under any header", async () => {
   const part = fc.constantFrom("1", "2", "1e5", "1-2", "a", '"x]"', "'='", "2024-01-02");
   const path = fc.array(part, { minLength: 1, maxLength: 3 });
   const [dot, brackets] = [fc.constantFrom(".", " . ", ". "), fc.constantFrom(1, 2)];
-  fc.assert(
+  await fc.assert(
     fc.property(path, dot, brackets, digits, (parts, between, count, number) => {
       fc.pre(number !== "1e400");
       const header = `${"[".repeat(count)}${parts.join(between)}${"]".repeat(count)}`;

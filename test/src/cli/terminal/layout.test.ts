@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import widthOf from "string-width";
 import { expect, test } from "vitest";
 import { layOut } from "../../../../src/cli/terminal/layout.ts";
@@ -122,7 +122,7 @@ test.each([
   );
 });
 
-test("a table of short words fits any terminal, keeps its keys, and has no control character", () => {
+test("a table of short words fits any terminal, keeps its keys, and has no control character", async () => {
   const word = fc.string({ unit: fc.constantFrom("a", "挨", "🎉"), minLength: 1, maxLength: 9 });
   const text = fc
     .array(fc.oneof(word, fc.constantFrom("\u001b[2J", "\n", "\u009b")))
@@ -135,7 +135,7 @@ test("a table of short words fits any terminal, keeps its keys, and has no contr
     column.shortened("E", "below"),
   ];
   const rows = fc.array(fc.tuple(word, text, word, text, text));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 36, max: 140 }), rows, (width, rows) => {
       const lines = linesAt(width, headers, ...rows);
       expect(lines.filter((line) => widthOf(line) > width || /\p{Cc}/u.test(line))).toEqual([]);

@@ -3,7 +3,7 @@
  * entry, and a page of a read, may therefore touch only a bounded number of rows and bytes,
  * including the deleted rows that a seek passes over. `SEED` and `RUNS` try other shapes of store.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { thisNode } from "../../../../src/machine/caller.ts";
 import { kindsByTag } from "../../../../src/machine/commands/table.ts";
@@ -55,7 +55,7 @@ async function mostTouched(store: string, shape: Shape, keys: number, check) {
 
   read();
   const script = commands(machine);
-  for (let next = script.next(); !next.done; ) {
+  for (let next = script.next(); !next.done;) {
     const body = next.value;
     let result: unknown;
     probe(body.kind === "historyCompact" ? "compaction" : body.kind, () => {
@@ -79,7 +79,7 @@ test.each(sized(["just emptied"], Object.keys(stores)))(
   `in a store that is %s, no entry and no page touches more when there are ${growth} times the keys`,
   { timeout: 300_000 },
   async (store) => {
-    const property = fc.asyncProperty(fc.noBias(shapes), async (shape) => {
+    const property = fc.property(fc.noBias(shapes), async (shape) => {
       const few = await mostTouched(store, shape, keysFew, checkLimits);
       const many = await mostTouched(store, shape, growth * keysFew, (name, touched) => {
         checkLimits(name, touched);

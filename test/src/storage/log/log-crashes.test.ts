@@ -7,7 +7,7 @@
 import { deepStrictEqual } from "node:assert";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { CorruptRecord } from "../../../../src/storage/errors.ts";
 import type { LogWrite } from "../../../../src/storage/log/segmented-log.ts";
@@ -97,7 +97,7 @@ test("after a crash the log holds every acknowledged write, and all or nothing o
     [appends(count), [0, 1, 2].map((at) => at !== count % 3)],
   ]);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(step, { minLength: 1, maxLength: 14 }),
       fc.array(fc.boolean(), { minLength: 1, maxLength: 8 }),
       async (steps, arrives) => {
@@ -165,7 +165,7 @@ for (const [name, damage] of Object.entries(faults)) {
     // The first record, a middle one, the end of the first segment and the start of the second.
     const examples = [0, 6, 12, 13].map((where) => [appends(5), where, 0]);
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 2, maxLength: 14 }),
         fc.nat(),
         fc.nat(),

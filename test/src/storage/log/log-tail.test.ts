@@ -1,5 +1,5 @@
 /** The cache must stay within its memory limit, whatever buffers its commands are views of. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../../../src/raft/types.ts";
 import { LogTail, tailEntriesMax } from "../../../../src/storage/log/log-tail.ts";
@@ -47,7 +47,7 @@ test("memory that neighbours share counts once", () => {
   expect(tail.firstIndex).toBe(1);
 });
 
-test("the capacity is unchanged, whatever was appended, replaced and compacted before", () => {
+test("the capacity is unchanged, whatever was appended, replaced and compacted before", async () => {
   const memories = [undefined, new ArrayBuffer(poolBytes), new ArrayBuffer(poolBytes)];
   const step = fc.record({
     back: fc.nat(3),
@@ -55,7 +55,7 @@ test("the capacity is unchanged, whatever was appended, replaced and compacted b
     cut: fc.oneof(fc.nat(8), fc.nat(100)),
     views: fc.array(fc.constantFrom(...memories)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const tail = new LogTail({ bytesMax: 10.5 * poolBytes });
       let last = 0;
