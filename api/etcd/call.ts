@@ -172,7 +172,7 @@ export async function visitEntries(
   },
 ): Promise<Result<void, EtcdError>> {
   const { service, limits } = call.context;
-  for (let { after } = range; ; ) {
+  for (let { after } = range; ;) {
     const query = {
       kind: "configList",
       prefix: range.prefix,

@@ -93,7 +93,7 @@ export function textFrom(bytes: Buffer): string | null {
   const character = characterAfter(rest);
   if (character !== null) return text + character;
   // Every text that starts with `text` is before the bytes, so an earlier character has to grow.
-  for (const characters = [...text]; characters.length > 0; ) {
+  for (const characters = [...text]; characters.length > 0;) {
     const next = characterAfter(Buffer.from(characters.pop() ?? ""));
     if (next !== null) return characters.join("") + next;
   }

@@ -103,7 +103,7 @@ class Waiter {
   async #poll(): Promise<Waited> {
     const { signal } = this.#wait;
     const { closing } = this.#context;
-    for (let ticket: Ticket | undefined; ; ) {
+    for (let ticket: Ticket | undefined; ;) {
       const result = await this.#acquire(reauthorizeMs);
       if (!result.ok) {
         const { error } = result;

@@ -124,7 +124,7 @@ const inEscapeString = /\\.|'\s*(?:--[^\r\n]*[\r\n]\s*)*'|'/gs;
  * A literal or a comment that does not end leaves a quote.
  */
 function codeOf(text: string, conforming: Conforming): string {
-  for (let code = "", at = 0, depth = 0, pattern = notCode; ; ) {
+  for (let code = "", at = 0, depth = 0, pattern = notCode; ;) {
     pattern.lastIndex = at;
     const found = pattern.exec(text);
     if (pattern === notCode) code += `${text.slice(at, found?.index)} `;

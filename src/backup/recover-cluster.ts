@@ -205,7 +205,7 @@ function lastMembership(log: StoppedNode["log"]) {
 }
 
 function* entriesAfter(log: StoppedNode["log"], index: number) {
-  for (let from = index + 1; from <= log.lastIndex; ) {
+  for (let from = index + 1; from <= log.lastIndex;) {
     const entries = log.entries({
       from: toLogIndex(from),
       to: log.lastIndex,

@@ -147,7 +147,7 @@ export function s3Location(
       delimiter: "/",
       prefix: [...path, prefix].join("/"),
     };
-    for (let query: Readonly<Record<string, string>> = first; ; ) {
+    for (let query: Readonly<Record<string, string>> = first; ;) {
       const { xml } = await call({ method: "GET", query, result: "ListBucketResult" });
       for (const [object] of xml.matchAll(/<Contents>.*?<\/Contents>/gs))
         files.push({

@@ -86,6 +86,6 @@ export class ChunkReader extends Unpacker {
 /** Reads each record of a chunk with `read`. */
 export function mapChunk<Item>(chunk: Chunk, read: (reader: Unpacker) => Item): Item[] {
   const items: Item[] = [];
-  for (const reader = new ChunkReader(chunk); reader.next(); ) items.push(read(reader));
+  for (const reader = new ChunkReader(chunk); reader.next();) items.push(read(reader));
   return items;
 }

@@ -29,7 +29,7 @@ export function checkQuota(draft: Draft, bytes: number): CommandError | undefine
   const reserveBytes = historyReserveBytes(meta);
   const chargedBytes = () => meta.usedBytes - Math.min(meta.pastBytes, reserveBytes);
   const workEnd = compactionWorkEnd(draft, rejectionWorkMax);
-  for (let steps = 0; chargedBytes() + bytes > meta.quotaBytes; ) {
+  for (let steps = 0; chargedBytes() + bytes > meta.quotaBytes;) {
     const mayDrop =
       steps < compactedPerRejectionMax &&
       draft.work < workEnd &&

@@ -161,7 +161,7 @@ function* rowsOf<Name extends TableName>(
   tables: TableReader,
   table: Name,
 ): Generator<readonly [string, Tables[Name]], void> {
-  for (let from = ""; ; ) {
+  for (let from = ""; ;) {
     const [row] = tables.range(table, { from, limit: 1 });
     if (row === undefined) return;
     yield row;

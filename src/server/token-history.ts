@@ -72,7 +72,7 @@ async function readRecords(service: Reader): Promise<readonly AuditView[] | unde
   const records: AuditView[] = [];
   const query = { kind: "auditList", after: 0, principal: null, action: null, limit } as const;
   const pageBefore = (before: number | null) => service.read({ ...query, before }, readOptions);
-  for (let page = await pageBefore(null); page.ok; ) {
+  for (let page = await pageBefore(null); page.ok;) {
     const { items, next } = page.value;
     records.push(...items.filter(({ action }) => ringOf(action) === ringOf("tokenRevoked")));
     if (next === null) return records.reverse();

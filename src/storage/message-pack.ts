@@ -22,7 +22,7 @@ function withSpareMarks(body: Uint8Array): Uint8Array {
   if (!bytes.includes(mark)) return body;
   const parts: Uint8Array[] = [];
   let copied = 0;
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const { isString, start, size } = tokenAt(bytes, offset);
     const isLong = isString && size > shortStringBytesMax;
     if (isLong && mark.equals(bytes.subarray(start, start + mark.length))) {

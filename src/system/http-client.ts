@@ -295,7 +295,7 @@ async function* chunksOf(
   const stall = () =>
     response.destroy(new HttpFailure(`the response stalled for ${stallMs / 1000} s`));
   try {
-    for (let [leftMs, bytes] = [stallMs, 0]; ; ) {
+    for (let [leftMs, bytes] = [stallMs, 0]; ;) {
       const startedMs = performance.now();
       const limit = new TimeLimit(Math.max(1, leftMs), stall);
       const next = await chunks.next().finally(() => limit.cancel());

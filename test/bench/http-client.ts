@@ -131,7 +131,7 @@ function parseResponse(data: Buffer): HttpResponse | undefined {
 
 function readChunks(data: Buffer, start: number): string | undefined {
   const chunks: Buffer[] = [];
-  for (let position = start; ; ) {
+  for (let position = start; ;) {
     const lineEnd = data.indexOf("\r\n", position);
     if (lineEnd < 0) return undefined;
     const bytes = Number.parseInt(data.toString("latin1", position, lineEnd), 16);

@@ -72,7 +72,7 @@ test.each([1, 2, 3])(
     await restarted.untilReady();
     // Page size is limited by the bytes scanned, including values, so follow the cursor.
     let found = 0;
-    for (let cursor: unknown = ""; typeof cursor === "string"; ) {
+    for (let cursor: unknown = ""; typeof cursor === "string";) {
       const list = await call(apiUrl, {
         path: `/v1/config?prefix=k/&keysOnly=true&limit=1000${cursor}`,
       });

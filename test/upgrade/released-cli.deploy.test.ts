@@ -269,7 +269,7 @@ async function contextsAndLogin({ run, runUntil, cluster, provider, asAdmin }) {
 /** Follows the provider's redirects as a browser does, and fills in its form. */
 async function signIn(first: string): Promise<void> {
   const cookies = new Map();
-  for (let [url, body] = [first, undefined]; ; ) {
+  for (let [url, body] = [first, undefined]; ;) {
     const headers = { cookie: [...cookies.values()].join("; ") };
     const method = body === undefined ? "GET" : "POST";
     const response = await fetch(url, { method, body, headers, redirect: "manual" });

@@ -144,7 +144,7 @@ test("a rolling upgrade refuses no write and costs no lock", { timeout: 900_000 
   const { modRevision } = (await send(endpoints[0] ?? "", "PUT /v1/config/marker", 1)).body;
   for (const url of endpoints) {
     const stored = new Map<string, number>();
-    for (let cursor = ""; ; ) {
+    for (let cursor = ""; ;) {
       const query = `prefix=load/&limit=1000&consistency=stale&minRevision=${modRevision}${cursor}`;
       const { body } = await send(url, `GET /v1/config?${query}`);
       for (const { key, value } of body.items) stored.set(key, Number(value));

@@ -189,7 +189,7 @@ async function storedGrants(
   exchange: Exchange<"putRole">,
   { service }: Context,
 ): Promise<readonly Grant[]> {
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const query: Extract<Query, { readonly kind: ListKind }> = {
       kind: "roleList",
       after,

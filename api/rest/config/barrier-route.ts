@@ -163,7 +163,7 @@ class Party {
     const { parties } = this.#exchange.body;
     const start = goal - parties;
     // The first try needs no read, so it gets ahead of the same party's next arrival.
-    for (let { value: count, modRevision } = arrival; count < goal; ) {
+    for (let { value: count, modRevision } = arrival; count < goal;) {
       const left = await this.#context.service.execute<"configAdd">(
         departureFrom(this.#key, { by: start - count, revision: toRevision(modRevision), parties }),
         { caller, requestId: null, timeoutMs },

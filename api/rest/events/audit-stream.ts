@@ -129,7 +129,7 @@ class AuditStream implements BodyStream {
     const last = Math.min(newest.value.items[0]?.number ?? 0, this.#after + chunkSize);
     if (last <= this.#after) return ok(false);
     let events = "";
-    for (let before: number | null = last + 1; before !== null; ) {
+    for (let before: number | null = last + 1; before !== null;) {
       const page = await this.#read({ before, limit: chunkSize });
       if (!page.ok) return page;
       for (const record of page.value.items)

@@ -110,7 +110,7 @@ export class Cleanups {
     // A program that has nothing else to do may exit during a pause.
     const idle = idleClock(clock);
     this.#isRunning = true;
-    for (let size = roundMin; this.#pending.length > 0; ) {
+    for (let size = roundMin; this.#pending.length > 0;) {
       const round = this.#pending.splice(0, size);
       const outcomes = await Promise.all(round.map((cleanup) => this.#attempt(cleanup)));
       size = Math.min(roundMax, 4 * size);

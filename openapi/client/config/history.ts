@@ -322,7 +322,7 @@ async function allParts(
   // Several parts can list the same excluded prefix.
   const skipped = new Map<string, NonNullable<PrefixRolledBack["skipped"]>[number]>();
   let first: PrefixRolledBack | undefined;
-  for (let body: PrefixRollbackRequest = { ...request, inParts: true }; ; ) {
+  for (let body: PrefixRollbackRequest = { ...request, inParts: true }; ;) {
     const part = await step(body);
     if (!part.ok) return part;
     const { cursor, ...result } = part.value;

@@ -275,7 +275,7 @@ class Scheduler<Value> {
     const { clock } = parts.transport.settings.environment;
     const ended = new AbortController();
     const reportOverruns = async () => {
-      for (let next = timetable.after(this.#nowMs()); ; ) {
+      for (let next = timetable.after(this.#nowMs()); ;) {
         const leftMs = next + briefHoldMs - this.#nowMs();
         await pause(clock, Math.max(0, Math.min(idlePauseMs, leftMs)), ended.signal, closed);
         if (ended.signal.aborted || closed.aborted) return;

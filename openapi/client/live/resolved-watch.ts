@@ -75,7 +75,7 @@ export async function* watchResolved(
   /** The referenced keys outside `targets`: null if the watch covers one, or else why it cannot. */
   let outside = new Map<string, string | null>();
   let shown: { readonly storeId: string | undefined; readonly revision: number } | undefined;
-  for (let restarts = true; restarts; ) {
+  for (let restarts = true; restarts;) {
     restarts = false;
     const extra = [...outside]
       .filter(([, blocker]) => blocker === null)

@@ -213,7 +213,7 @@ export class LiveValues {
       }
     };
     // One change can make another valid, such as a higher maximum for a higher minimum.
-    for (let count = 0; rejected.size > 1 && rejected.size !== count; ) {
+    for (let count = 0; rejected.size > 1 && rejected.size !== count;) {
       count = rejected.size;
       restore([...rejected.keys()]);
     }

@@ -107,7 +107,7 @@ export function createBarrierClient(transport: Transport): BarrierClient {
         return left.value.data.passed ? ok(left.value.data) : err(cause);
       };
 
-      for (let [early, ticket] = [0, given]; ; ) {
+      for (let [early, ticket] = [0, given]; ;) {
         // The arrival returns at once, because a party needs its ticket to leave.
         const holdMs = ticket === undefined ? 0 : Math.min(longPollMsMax, leftMs());
         const reply = await transport.call({

@@ -225,7 +225,7 @@ async function lead<Value>(
     code === "aborted" ||
     (code === "unauthenticated" && !transport.settings.rotatesToken) ||
     (setupErrors.has(code) && !wasAccepted);
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     let thrown = "";
     const led = await locks.using(name, observed, async (hold) => {
       accept();

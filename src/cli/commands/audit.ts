@@ -84,7 +84,7 @@ async function list(session: Session<Flags>): Promise<Exit> {
 
 async function follow(session: Session<Flags>): Promise<Exit> {
   const signal = interruptSignal();
-  for (let after = session.flags.after ?? 0; ; ) {
+  for (let after = session.flags.after ?? 0; ;) {
     const read = await recordsAfter(after, session, { signal });
     if (signal.aborted) return "ok";
     if (!read.ok) return failWith(`audit log after record ${after}`, read.error);

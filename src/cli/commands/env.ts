@@ -164,7 +164,7 @@ async function supervise(supervision: Supervision, first: Usable): Promise<numbe
     return started;
   };
   let program = start(first);
-  for (let current = first; ; ) {
+  for (let current = first; ;) {
     const running = flags.onChange === "restart" ? current : first;
     const changed = nextChange(supervision, {
       last: current.variables,

@@ -22,7 +22,7 @@ export function readFileWithin(
     if (fstatSync(descriptor).size > bytesMax) return tooLarge;
     const chunks: Buffer[] = [];
     const buffer = Buffer.alloc(65_536);
-    for (let total = 0; total <= bytesMax; ) {
+    for (let total = 0; total <= bytesMax;) {
       const length = readSync(descriptor, buffer);
       if (length === 0) return ok(Buffer.concat(chunks));
       chunks.push(Buffer.from(buffer.subarray(0, length)));

@@ -45,7 +45,7 @@ export class Delivery {
 
   /** Resolves when the receiver has accepted all reports, in order, or when `over` aborts. */
   async deliver(reports: readonly DatedReport[]): Promise<void> {
-    for (let sent = 0; sent < reports.length && !this.#over.aborted; ) {
+    for (let sent = 0; sent < reports.length && !this.#over.aborted;) {
       if (this.waitMs > 0) await pause(this.#over, this.waitMs);
       sent += await (this.#options.slack
         ? this.#toSlack(reports.slice(sent))

@@ -7,7 +7,7 @@ export async function* withPauses<Item>(
   waitMs: () => number | undefined,
 ): AsyncIterable<Item | { readonly kind: "pause" }> {
   const iterator = items[Symbol.asyncIterator]();
-  for (let next = iterator.next(); ; ) {
+  for (let next = iterator.next(); ;) {
     const ms = waitMs();
     let timer: NodeJS.Timeout | undefined;
     const paused = new Promise<undefined>((resolve) => {

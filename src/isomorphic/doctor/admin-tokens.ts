@@ -73,7 +73,7 @@ export async function allOf<Item>(
   list: (options: { limit: number; cursor?: string }) => Promise<Result<Page<Item>, Failure>>,
 ): Promise<Result<readonly Item[], Failure>> {
   const all: Item[] = [];
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const page = await list({ limit: 1_000, ...(cursor && { cursor }) });
     if (!page.ok) return page;
     all.push(...page.value.items);

@@ -71,7 +71,7 @@ export async function jobFindings(
   commandFor: CommandFor,
 ): Promise<readonly Finding[]> {
   const all: Job[] = [];
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     const page = await jobs.list({ limit: 1_000, ...(cursor && { cursor }) });
     if (!page.ok) return unlistedFindings(page.error);
     all.push(...page.value.items);

@@ -103,7 +103,7 @@ export function* recordsBackFrom(
   newest: Revision,
   after: number,
 ): Generator<ChangeRecord, void> {
-  for (let last: number = newest; last > after; ) {
+  for (let last: number = newest; last > after;) {
     const first = Math.max(after + 1, last - (last % numbersPerRow));
     yield* [...recordsAfter(tables, toRevision(first - 1), toRevision(last), takeChange)].reverse();
     last = first - 1;

@@ -243,7 +243,7 @@ export function noteRefreshed(draft: Draft, id: Revision, revision: Revision): v
 /** Drops the oldest decided requests that exceed the limits, a few at a time. */
 export function expireChangeRequestRecords(draft: Draft): void {
   const { tables, meta } = draft;
-  for (let rows = 0; rows < changeRequestRowsPerEntry && meta.reviews !== undefined; ) {
+  for (let rows = 0; rows < changeRequestRowsPerEntry && meta.reviews !== undefined;) {
     const { bytes, decided, oldestMs } = meta.reviews;
     const isOver =
       decided > changeRequestsDecidedMax || bytes > meta.quotaBytes * changeRequestQuotaShare;
@@ -298,7 +298,7 @@ export function* changeRequestViews(
     if (head !== undefined) yield candidate(id, head);
     return;
   }
-  for (let below = before ?? toRevision(Number.MAX_SAFE_INTEGER); ; ) {
+  for (let below = before ?? toRevision(Number.MAX_SAFE_INTEGER); ;) {
     const [row] = tables.range("reviews", {
       ...changeRequestRowKeys.heads(below),
       reverse: true,

@@ -69,7 +69,7 @@ export function* endedVersions(
   if (start !== undefined) yield* chain(tables, key, start);
   for (const area of historyAreas(toRevision(0), { revision: newest, compactRevision }).reverse()) {
     let range = endedUpTo(area, key, newest);
-    for (let found = pageRows; found === pageRows; ) {
+    for (let found = pageRows; found === pageRows;) {
       found = 0;
       for (const [row, { ending, ...record }] of tables.range("history", {
         ...range,
@@ -87,7 +87,7 @@ export function* endedVersions(
 
 /** The packed version that ended at `start`, and the packed ones that directly precede it. */
 function* chain(tables: TableReader, key: string, start: Revision): Generator<EndedVersion, void> {
-  for (let endRevision = start; ; ) {
+  for (let endRevision = start; ;) {
     const record = packedVersion(tables, key, endRevision);
     if (record === undefined) return;
     yield { record, endRevision };
@@ -199,7 +199,7 @@ function packedVersion(
 ): ConfigRecord | undefined {
   const chunk = tables.get("versions", versionsKey(endRevision));
   if (chunk === undefined) return undefined;
-  for (const reader = new ChunkReader(chunk); reader.next(); ) {
+  for (const reader = new ChunkReader(chunk); reader.next();) {
     if (reader.integer() !== endRevision) continue;
     reader.integer();
     if (reader.text() !== key) continue;

@@ -175,7 +175,7 @@ function erasePacked(draft: Draft, key: string, endRevision: Revision): ConfigRe
   let erased: ConfigRecord | undefined;
   let rewritten: Chunk | undefined;
   let growth = 0;
-  for (const reader = new ChunkReader(chunk); reader.next(); ) {
+  for (const reader = new ChunkReader(chunk); reader.next();) {
     let packed = chunk.subarray(reader.offset, reader.end);
     const [end, bytes] = [reader.integer(), reader.integer()];
     const record = end === endRevision && reader.text() === key ? takeVersion(reader) : undefined;

@@ -253,7 +253,7 @@ function allows(grant: Grant, permission: Permission): boolean {
 export function intersection(scopes: readonly Scope[], others: readonly Scope[]): readonly Scope[] {
   const wanted = disjoint(others);
   const both: Scope[] = [];
-  for (let [i, j] = [0, 0]; i < scopes.length && j < wanted.length; ) {
+  for (let [i, j] = [0, 0]; i < scopes.length && j < wanted.length;) {
     const [scope, other] = [at(scopes, i), at(wanted, j)];
     if (includes(scope, other)) both.push(at(wanted, j++));
     else if (includes(other, scope)) both.push(at(scopes, i++));

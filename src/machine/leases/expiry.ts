@@ -33,7 +33,7 @@ export function expire(draft: Draft): void {
     return;
   }
   const bytesEnd = meta.historyBytes + endedBytesMax;
-  for (let budget = endedPerEntryMax; budget > 0; ) {
+  for (let budget = endedPerEntryMax; budget > 0;) {
     const due = [...tables.range("deadlines", { from: meta.dueFrom, below, limit: budget })];
     if (due.length === 0) {
       meta.dueFrom = nextFrom(tables, meta.clusterTimeMs);

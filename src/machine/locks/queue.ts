@@ -50,7 +50,7 @@ export function handOver(
  */
 export function grantAfterDequeue(draft: Draft, name: string, ended: Ticket): void {
   const isLive = livenessIn(draft, name);
-  for (let after = ended; ; ) {
+  for (let after = ended; ;) {
     const lock = readLock(draft.tables, name);
     const newest = lock.holders.at(-1);
     // Without a holder, every waiter has expired or waits for the end of a lock-delay.

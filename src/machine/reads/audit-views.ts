@@ -20,7 +20,7 @@ export function* auditViews(
   const isStored = principal !== null && tables.get("principals", principal) !== undefined;
   const isBy = (actor: string | null) =>
     principal === null || (isStored ? principalOf(actor) === principal : isNamed(actor, principal));
-  for (let below = before; ; ) {
+  for (let below = before; ;) {
     // The newest records overall are among the newest of each ring. The others are read again for
     // the next page.
     const rows = rings

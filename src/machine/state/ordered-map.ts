@@ -138,14 +138,14 @@ export class OrderedMap<Value> {
     const isByUnit = comparesByUnit(key);
     const chunks = this.#chunks;
     let chunk = 0;
-    for (let high = chunks.length; chunk < high; ) {
+    for (let high = chunks.length; chunk < high;) {
       const middle = (chunk + high) >>> 1;
       if (isBelow(chunks[middle]?.at(-1) ?? key, key, isByUnit)) chunk = middle + 1;
       else high = middle;
     }
     const keys = chunks[chunk] ?? [];
     let index = 0;
-    for (let high = keys.length; index < high; ) {
+    for (let high = keys.length; index < high;) {
       const middle = (index + high) >>> 1;
       if (isBelow(keys[middle] ?? key, key, isByUnit)) index = middle + 1;
       else high = middle;

@@ -52,7 +52,7 @@ export function* scanCached(
   below?: string,
 ): Generator<readonly [key: string, record: Tables["config"]], void> {
   let next = from;
-  for (let isLarge = true; isLarge; ) {
+  for (let isLarge = true; isLarge;) {
     const key = seekKey(tables, "config", { from: next, ...(below !== undefined && { below }) });
     if (key === undefined) return;
     const record = tables.get("config", key);

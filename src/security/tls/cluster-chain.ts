@@ -100,7 +100,7 @@ type Element = { readonly tag: number; readonly content: Buffer };
 /** Splits a series of DER elements (X.690 §8.1). */
 function elementsIn(der: Buffer): readonly Element[] {
   const elements: Element[] = [];
-  for (let offset = 0; offset + 2 <= der.length; ) {
+  for (let offset = 0; offset + 2 <= der.length;) {
     const first = der.readUInt8(offset + 1);
     const isShort = first < 0x80;
     const start = offset + 2 + (isShort ? 0 : first - 0x80);

@@ -76,7 +76,7 @@ function* descending(
   start: string | null,
 ): Generator<readonly [string, unknown], void> {
   let below = start;
-  for (let count = pageRows; count === pageRows; ) {
+  for (let count = pageRows; count === pageRows;) {
     count = 0;
     for (const row of tables.range(table, {
       reverse: true,

@@ -81,7 +81,7 @@ export async function listRecords(
 
   const items: RecordSummary[] = [];
   let keyLength = 0;
-  for (let below = before; ; ) {
+  for (let below = before; ;) {
     const page = await readRequestRecords(call, { id: null, before: below });
     if (!page.ok) return page;
     const { next, revision } = page.value;

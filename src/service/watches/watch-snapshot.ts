@@ -84,7 +84,7 @@ class SnapshotReader implements WatchSnapshot {
       return err(refusal);
     }
     const page = new Page(bytesMax);
-    for (let section = this.#sections[this.#section]; section !== undefined && !page.full; ) {
+    for (let section = this.#sections[this.#section]; section !== undefined && !page.full;) {
       if (!this.#readInto(page, section)) continue;
       this.#section++;
       this.#after = null;

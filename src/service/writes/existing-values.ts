@@ -82,7 +82,7 @@ export class ExistingValues {
   }
 
   async #scanChanges({ schema, ...request }: Request, from: Revision): Promise<Findings> {
-    for (let revision = from; ; ) {
+    for (let revision = from; ;) {
       const { revision: newest, compactRevision } = readMeta(this.#tables);
       if (newest === revision) return { violations: [], revision };
       const keys = keysChangedSince(this.#tables, revision, { newest, compactRevision });

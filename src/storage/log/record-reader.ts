@@ -65,7 +65,7 @@ export class RecordReader {
    */
   *headsFrom(sector: number): Iterable<RecordHead & { readonly sector: number }> {
     const { seed, sectors } = this.#segment;
-    for (let next = sector; next < sectors; ) {
+    for (let next = sector; next < sectors;) {
       const bytes = this.#take(next, 1);
       const head = isBlank(bytes, 0) ? undefined : readHead(bytes, { seed, sector: next });
       if (head !== undefined) yield { ...head, sector: next };

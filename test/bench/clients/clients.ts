@@ -100,7 +100,7 @@ async function measure(options: Options): Promise<Results> {
 
 /** Puts reach every key once before they repeat one. */
 async function fill(side: Side): Promise<void> {
-  for (let written = 0; written < shape.keys; ) {
+  for (let written = 0; written < shape.keys;) {
     const { latenciesMs, errors } = await side.run("put", 0.5);
     if (errors.length > 0) throw new Error(`${side.title}: ${errors[0]}`);
     written += latenciesMs.length;

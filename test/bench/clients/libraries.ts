@@ -124,7 +124,7 @@ async function consul({ url }: Target): Promise<Client> {
   const withLock = async (name: string, body = async () => {}) => {
     // There is no queue. Contenders await the release with a blocking query, and then race.
     while (!(await call("PUT", `kv/${name}?acquire=${Session}`)))
-      for (let entry = await read(name); entry.Session !== undefined; )
+      for (let entry = await read(name); entry.Session !== undefined;)
         entry = await read(`${name}?index=${entry.ModifyIndex}`);
     await body();
     if (!(await call("PUT", `kv/${name}?release=${Session}`))) throw new Error("the lock is lost");

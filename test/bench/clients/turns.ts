@@ -48,7 +48,7 @@ export async function takeTurns(sides: Side[], row: RowName, plan: Schedule): Pr
     }
   };
   for (let round = 0; round < plan.turns; round++)
-    for (const waiting = [...sides]; waiting.length > 0; ) {
+    for (const waiting = [...sides]; waiting.length > 0;) {
       const [side] = waiting.splice(Math.floor(plan.random() * waiting.length), 1);
       const outcome = await side.run(row, plan.seconds);
       record(outcome.seconds, side, outcome);

@@ -53,7 +53,7 @@ async function cutAgainAndAgain(fileSystem: FileSystem): Promise<void> {
   // A cut counts once the next writer has checked the result. After a loss, the disk is
   // reformatted.
   let isNew = true;
-  for (let cuts = 0; cuts < Number(values.cuts); ) {
+  for (let cuts = 0; cuts < Number(values.cuts);) {
     await runUntilCut(disk, acknowledged, { journal: cuts % 2 === 0 });
     if (interrupted) return;
     if (!isNew) cuts++;

@@ -95,7 +95,7 @@ export class Replicas {
   /** Lets time pass from timer to timer. */
   async pass(byMs: number): Promise<void> {
     await this.settle();
-    for (let leftMs = byMs; leftMs > 0; ) {
+    for (let leftMs = byMs; leftMs > 0;) {
       const clocks = [...this.#clocks];
       const stepMs = Math.max(0, Math.min(leftMs, ...clocks.flatMap((clock) => clock.dueInMs())));
       for (const clock of clocks) clock.advance(stepMs);

@@ -56,7 +56,7 @@ export class ManualClock implements Clock {
 
   /** Advances time from timer to timer, and lets responses in memory arrive before each. */
   readonly run = async (forMs: number, isDone = () => false): Promise<void> => {
-    for (const endMs = this.#nowMs + forMs; ; ) {
+    for (const endMs = this.#nowMs + forMs; ;) {
       for (let round = 0; round < 4; round++) await nextIteration();
       const leftMs = endMs - this.#nowMs;
       if (leftMs <= 0 || isDone()) return;

@@ -156,7 +156,7 @@ class Search {
 
   #withResponses(first: State): State {
     let state = first;
-    for (let before = 0n; before !== state.network; ) {
+    for (let before = 0n; before !== state.network;) {
       before = state.network;
       for (const packet of this.#packets.valuesOf(before)) {
         const { node, sent } = this.#move(state, packet.to, packet);

@@ -7,7 +7,7 @@ import type { RunOptions, ScheduleItem } from "./plan.ts";
  */
 export function drawOperations(options: RunOptions, random: RandomStream): ScheduleItem[] {
   const items: ScheduleItem[] = [];
-  for (let phaseMs = 0; phaseMs < options.durationMs; ) {
+  for (let phaseMs = 0; phaseMs < options.durationMs;) {
     const lengthMs = random.magnitude(500, 15_000);
     const perSecond = random.pick([0, 2, 10, 10, 40, 150]);
     const endMs = Math.min(

@@ -240,7 +240,7 @@ class Site {
 
     for (const [key, writtenAt] of this.written) if (writtenAt > revision) this.written.delete(key);
     const found = new Map();
-    for (let after = ""; after !== undefined; ) {
+    for (let after = ""; after !== undefined;) {
       const query = `prefix=w/&limit=1000${after === "" ? "" : `&after=${after}`}`;
       const { items } = (await this.send(node, "GET", `/v1/config?${query}`)).body;
       for (const { key, modRevision } of items) found.set(key, modRevision);

@@ -255,7 +255,7 @@ test("a list comes in pages, from a number on, of one principal and of one kind"
   for (let i = 0; i < 67; i++) run(fixture, { kind: "rolePut", name: `r${i}`, grants: [] });
   run(fixture, { kind: "roleDelete", name: "r0" });
   const numbers: number[] = [];
-  for (let before: number | null = null; ; ) {
+  for (let before: number | null = null; ;) {
     const page: ReturnType<typeof list> = list(fixture, { before, limit: 9 });
     numbers.push(...page.items.map(({ number }) => number));
     if (page.next === null) break;

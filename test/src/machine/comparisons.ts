@@ -122,7 +122,7 @@ function expectSameHistory(tables: TableReader, model: NaiveModel, key: string):
       endRevision !== null || record.leaseId === null || model.lease(record.leaseId) !== undefined,
   );
   const found: unknown[] = [];
-  for (let before: Revision | null = null; ; ) {
+  for (let before: Revision | null = null; ;) {
     const page = answer(tables, { kind: "configHistory", key, before, limit: 1, bytesMax: 1_000 });
     if (!page.ok) throw new Error(page.error.kind);
     found.push(...page.value.items);

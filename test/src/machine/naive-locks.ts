@@ -256,7 +256,7 @@ export abstract class NaiveLocks extends NaiveStore {
     const { name } = ended;
     if (this.delays.some((one) => one.name === name)) return;
     const isHold = "fence" in ended;
-    for (let after = ended.ticket ?? 0; ; ) {
+    for (let after = ended.ticket ?? 0; ;) {
       const holders = this.holdersOf(name);
       const newest = holders.at(-1);
       const lowest = this.#arrivals.get(name)?.lowest ?? Number.POSITIVE_INFINITY;

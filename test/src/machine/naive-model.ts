@@ -181,7 +181,7 @@ export class NaiveModel extends NaiveLocks {
       this.waits.toSorted((a, b) => byText(a.name, b.name) || a.ticket - b.ticket);
     const isAfter = (one: Wait, { name, ticket }) =>
       (byText(one.name, name) || one.ticket - ticket) > 0;
-    for (let [wait] = inOrder(); wait !== undefined; ) {
+    for (let [wait] = inOrder(); wait !== undefined;) {
       const position = { ...wait };
       const { set, leaseId } = wait;
       const name = this.lease(leaseId)?.principal;

@@ -30,7 +30,7 @@ function protectedStore(scope: string | null = "prod/", policy = {}): MachineFix
 function recordsOf(machine: MachineFixture, action: string | null = null) {
   const records = [];
   const context = { caller: thisNode, wallTimeMs: 0, elapsedMs: 0 };
-  for (let before: number | null = null; ; ) {
+  for (let before: number | null = null; ;) {
     const query = { kind: "auditList", before, after: null, principal: null, action, limit: 1000 };
     const { items, next } = runQuery(machine.tables, query, context).result.value;
     records.push(...items);

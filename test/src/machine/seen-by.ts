@@ -37,7 +37,7 @@ export function expectSameFor(
     expectSame(found, mayRead("config", key) ? { ok: true, value: entry } : { ok: false, error });
   }
   const keys: string[] = [];
-  for (let after: string | null = null; ; ) {
+  for (let after: string | null = null; ;) {
     const list = {
       kind: "configList",
       prefix: "",

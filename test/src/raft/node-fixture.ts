@@ -80,7 +80,7 @@ export function createNodeFixture(given: Given = {}) {
   const node = createRaftNode(options, persisted);
   /** Runs one step at `monotonicMs` and completes its writes. */
   const stepNode = (monotonicMs: number, ...inputs: Input[]): void => {
-    for (let next = inputs; next.length > 0; ) {
+    for (let next = inputs; next.length > 0;) {
       const effects = node.step(
         [{ kind: "clock", monotonicMs, wallTimeMs: 0 }, ...next],
         readerOf(disk),

@@ -22,7 +22,7 @@ const tick: Input = { kind: "tick" };
 /** Runs one step at `atMs` and completes its writes. Returns the formatted effects. */
 function at(fixture: Fixture, atMs: number, ...inputs: Input[]): string[] {
   const output: string[] = [];
-  for (let next = inputs; next.length > 0; ) {
+  for (let next = inputs; next.length > 0;) {
     const effects = step(
       fixture.raft,
       [{ kind: "clock", monotonicMs: atMs, wallTimeMs: 0 }, ...next],

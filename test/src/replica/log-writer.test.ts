@@ -110,7 +110,7 @@ function setUp() {
     },
     /** Advances time in ticks of 50 ms. */
     pass: (ms: number) => {
-      for (const endMs = nowMs + ms; nowMs < endMs; ) {
+      for (const endMs = nowMs + ms; nowMs < endMs;) {
         nowMs += 50;
         writer.tick(nowMs);
         startWrites(writer);

@@ -98,7 +98,7 @@ export class Incident {
 
   async rollBack({ dryRun = false, between = (): void => {}, ...options } = {}) {
     const fromRevision = this.machine.revision;
-    for (let after = null; after !== undefined; ) {
+    for (let after = null; after !== undefined;) {
       const part = await this.part(after, { fromRevision, dryRun, ...options });
       if (!part.ok) return part.error.kind;
       between();

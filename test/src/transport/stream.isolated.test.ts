@@ -57,7 +57,7 @@ describe("under load", () => {
     const count = sized(5_000, 50_000);
     const [a, b] = [await open("n1"), await open("n2")];
     await connect(a, "n2", b.address.peerUrl);
-    for (let round = 0; round < count; ) {
+    for (let round = 0; round < count;) {
       for (const end = round + 500; round < end; round += 1)
         a.transport.send(numbered("n1", "n2", round));
       await nextTurn();

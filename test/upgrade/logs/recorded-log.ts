@@ -35,7 +35,7 @@ export function outcomeText({ outcome, outcomes }): string {
 /** Covers the hashes of a whole pass of the comparison that replicas make. */
 export function hashOf(tables: TableReader): string {
   const digest = createHash("sha256");
-  for (let start = firstSlice; start !== null; ) {
+  for (let start = firstSlice; start !== null;) {
     const { hash, next } = hashSlice(tables, start);
     digest.update(hash);
     start = next;

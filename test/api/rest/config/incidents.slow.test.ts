@@ -196,7 +196,7 @@ describe("a change of a rule", () => {
     await changeRules(root);
 
     const listed = [];
-    for (let next = {}; next.cursor !== null; ) {
+    for (let next = {}; next.cursor !== null;) {
       const page = unwrap(await reader.config.changes(prefix, { rules: true, limit: 2, ...next }));
       listed.push(...page.items);
       next = { cursor: page.cursor };

@@ -99,7 +99,7 @@ test.each([
 test("a delete in parts finishes although its first keys are written again after each part", async () => {
   await fillRest("hot/", 24);
   const parts = [];
-  for (let more = true; more && parts.length < 10; ) {
+  for (let more = true; more && parts.length < 10;) {
     await fill("hot/", 4, 900_000);
     const part = await deletePart("hot/");
     parts.push(part.deleted);

@@ -38,7 +38,7 @@ export function describePast(api: () => TestApi): void {
       { kind: "configPut", key: "listed/a", revision: since + 2, value: 2 },
     ]);
     const rest = [];
-    for (let { cursor } = first; cursor !== null; ) {
+    for (let { cursor } = first; cursor !== null;) {
       const { body } = await get(`changes?prefix=listed/&sinceRevision=${since}&cursor=${cursor}`);
       rest.push(...body["items"]);
       cursor = body["cursor"];

@@ -114,7 +114,7 @@ test.each([
 ])("a burst of %s is split within Slack's limits, and loses no key", (_, make) => {
   const all = Array.from({ length: 100 }, (_, i) => make(i));
   const keys: string[] = [];
-  for (let rest = all; rest.length > 0; ) {
+  for (let rest = all; rest.length > 0;) {
     const { message, count } = slackMessage(rest);
     const texts = textsOf(message);
     expect(count).toBeGreaterThan(rest.length === all.length ? 5 : 0);
