@@ -77,7 +77,7 @@ function replacing(file: string, functions: Readonly<Record<string, string>>): P
 const nothing = "() => undefined";
 
 /**
- * The console only inspects and breaks locks, sends no patches, adds to no counters, and has no hooks,
+ * The console only inspects and breaks locks, sends no patches or updates, adds to no counters, and has no hooks,
  * validators or tracing. It calls neither `getText` nor `resolve`, and writes only parsed JSON, text
  * and bytes, so it needs no check for values that JSON cannot hold.
  */
@@ -85,10 +85,8 @@ const withoutUnusedCalls = [
   replacing("locks/locks.ts", { createLockClient: "createLockAdmin" }),
   replacing("config/update.ts", {
     createPatch: nothing,
-    checkNumbers: nothing,
-    unmatchedItems: nothing,
+    createUpdate: nothing,
   }),
-  replacing("config/schema-edits.ts", { withoutSchemaEdits: nothing }),
   replacing("config/json-loss.ts", { refuseLoss: nothing }),
   replacing("config/keys.ts", {
     createAdd: nothing,
@@ -164,7 +162,7 @@ const withoutAttachments: Plugin = {
 const wholeShell: Plugin = {
   name: "whole-shell",
   setup: ({ onResolve, onLoad }) => {
-    onResolve({ filter: /^\..*\.tsx$/ }, ({ kind, path, resolveDir }) => {
+    onResolve({ filter: /^\..*\.tsx?$/ }, ({ kind, path, resolveDir }) => {
       if (kind !== "dynamic-import") return undefined;
       // The path enters the chunk's hash, so it must not depend on where the checkout is.
       return { path: relative(source("."), join(resolveDir, path)), namespace: "lazy" };

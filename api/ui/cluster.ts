@@ -12,6 +12,25 @@ import { authorization, needsSignIn, token } from "./session.ts";
 export const base = new URL(".", location.href).href.replace(/\/$/, "");
 /** How a console appears in the list of clients. */
 export const consoleName = "Keyhold console";
+/** The page gets no value before this has settled for its revision. The masking sets it. */
+export const beforeValues = { run: async (_revision: number): Promise<void> => {} };
+
+/** The paths that return no value of a key. */
+const withoutValues =
+  /^\/(?:metrics|v1\/(?:audit|backups|clients|cluster|identity|jobs|leases|locks|policies))/;
+
+async function send(sent: Request): Promise<Response> {
+  const response = await fetch(sent);
+  if (sent.method === "GET" && !withoutValues.test(sent.url.slice(base.length)))
+    await beforeValues.run(revisionOf(response));
+  return response;
+}
+
+/** The revision of the store that a response shows. 0 if it names none. */
+export function revisionOf(response: Response): number {
+  return Number(response.headers.get("keyhold-revision"));
+}
+
 /** Shared by all views. */
 export const client = createClient({
   endpoints: [base],
@@ -19,6 +38,7 @@ export const client = createClient({
   requestTimeoutMs: 8_000,
   token: token.value === null ? undefined : () => token.value ?? "",
   json: jsonAsWritten,
+  environment: { fetch: send },
 });
 
 /** All members as of the last poll. Empty before the first response. */
@@ -42,6 +62,7 @@ const historyMax = 90;
 export const { watch, repeat, fallBehind } = foreground({
   page: document,
   open: (options) => client.watch(options),
+  beforeValues: (revision) => beforeValues.run(revision),
   isSignedOut: () => needsSignIn.peek(),
   onAway: (change) => {
     watchesAway.value = watchesAway.peek() + change;
@@ -110,10 +131,12 @@ export function followRates(): () => void {
 /** Sends a GET request that bypasses the SDK, and notes whether the token is rejected. */
 export async function request(path: string, timeoutMs = 5_000): Promise<Response> {
   const sent = token.peek();
-  const response = await fetch(base + path, {
-    headers: { ...authorization(), "keyhold-timeout-ms": String(timeoutMs / 2) },
-    signal: AbortSignal.timeout(timeoutMs),
-  });
+  const response = await send(
+    new Request(base + path, {
+      headers: { ...authorization(), "keyhold-timeout-ms": String(timeoutMs / 2) },
+      signal: AbortSignal.timeout(timeoutMs),
+    }),
+  );
   if (response.status === 401 && sent === token.peek()) needsSignIn.value = true;
   return response;
 }

@@ -8,6 +8,8 @@ import type { Watch, WatchFailure, WatchItem, WatchOptions } from "../../openapi
 type Surroundings = {
   readonly page: EventTarget & { readonly hidden: boolean };
   readonly open: (options: WatchOptions) => Pick<Watch, "storeId"> & AsyncIterable<WatchItem>;
+  /** Delays a batch of values that has this revision. */
+  readonly beforeValues?: (revision: number) => Promise<void>;
   readonly isSignedOut: () => boolean;
   /** Counts the watches that have lost their node. */
   readonly onAway: (change: number) => void;
@@ -24,7 +26,9 @@ type ChangesOptions = Pick<WatchOptions, "targets" | "prefix"> & {
 /** A view may delay a render for this long after its data has arrived. */
 const renderMs = 300;
 
-export function foreground({ page, open, isSignedOut, onAway, onBehind }: Surroundings) {
+export function foreground(surroundings: Surroundings) {
+  const { page, open, beforeValues, isSignedOut, onAway, onBehind } = surroundings;
+
   /** Marks the page's data as stale, until the returned function is first called. */
   function fallBehind(): () => void {
     let isBehind = true;
@@ -59,7 +63,7 @@ export function foreground({ page, open, isSignedOut, onAway, onBehind }: Surrou
     page.addEventListener("visibilitychange", onChange);
     signal.addEventListener("abort", onChange);
     try {
-      for (onChange(); !signal.aborted; ) {
+      for (onChange(); !signal.aborted;) {
         if (page.hidden) {
           await new Promise<void>((resolve) => {
             wake = resolve;
@@ -84,6 +88,8 @@ export function foreground({ page, open, isSignedOut, onAway, onBehind }: Surrou
         });
         for await (const item of items) {
           if (item.kind !== "failed") from = { revision: item.revision + 1 };
+          if (item.kind === "events" && item.events.some(({ kind }) => kind === "configPut"))
+            await beforeValues?.(item.revision);
           yield item;
           if (item.kind === "failed") return;
         }

@@ -25,6 +25,12 @@ import { needsSignIn } from "./session.ts";
 import { resumeSignOn, SignIn, SignInAgain } from "./sign-in.tsx";
 import { isViewInUse, question } from "./unsaved.ts";
 
+// Nearly every view uses these. As files of their own, they would compress badly.
+import "./design/hooks.ts";
+import "./design/person.tsx";
+import "./design/table.tsx";
+import "./keys/key-link.tsx";
+
 const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
   home: lazy(async () => (await import("./home/home-view.tsx")).HomeView),
   config: lazy(async () => (await import("./keys/keys-view.tsx")).KeysView),
@@ -116,15 +122,17 @@ function OutOfDate() {
     <p class="problem" role="alert">
       {limitNotice.value ?? `The node that served this page is ${state}`}. The data shown may be
       stale.{" "}
-      {nodes.value.map(
-        ({ id, apiUrl }) =>
-          pageOn(apiUrl) && (
+      {nodes.value.map(({ id, apiUrl }) => {
+        const href = pageOn(apiUrl);
+        return (
+          href && (
             // In a new tab, because this one may hold edits.
-            <a href={pageOn(apiUrl)} target="_blank" rel="noreferrer" key={id}>
+            <a href={href} target="_blank" rel="noreferrer" key={id}>
               Open on {id}
             </a>
-          ),
-      )}
+          )
+        );
+      })}
     </p>
   );
 }

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { client, isReached, nodes, nodesStaleSinceMs } from "./cluster.ts";
 import { Badge } from "./design/labels.tsx";
-import { granted, mayRead, self, viewDenial } from "./design/permitted.tsx";
+import { granted, isIdentified, mayRead, self, viewDenial } from "./design/permitted.tsx";
 import { healthOf, unknownHealth } from "./health.ts";
 import { changeRequestsToReview } from "./home/attention.ts";
 import { currentUrl, linkTo, type ViewName, views } from "./routing.ts";
@@ -165,7 +165,7 @@ function ViewLink(props: {
 }
 
 function Caller() {
-  if (self.value === undefined) return null;
+  if (self.value === undefined || !isIdentified.value) return null;
   const { principal, displayName, roles } = self.value;
   return (
     <div class="caller soft">

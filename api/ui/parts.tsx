@@ -1,7 +1,7 @@
 /** Small components shared by several views. */
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Busy, useBusy } from "./design/labels.tsx";
 import { confirmDiscard, useUnsaved } from "./unsaved.ts";
 
@@ -109,7 +109,7 @@ export function Confirm(props: {
   const heading = useRef<HTMLHeadingElement>(null);
   const [isBusy, run] = useBusy();
   const isClosed = useRef(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const opener = document.activeElement;
     dialog.current?.showModal();
     // Set before `showModal`, this would take the focus from the first field.

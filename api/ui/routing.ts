@@ -2,9 +2,6 @@
 import { computed, signal } from "@preact/signals";
 import { askToLeaveView, question } from "./unsaved.ts";
 
-// biome-ignore lint/performance/noBarrelFile: the views import these from here.
-export { confirmDiscard, useUnsaved } from "./unsaved.ts";
-
 /** The views, in the order of their shortcuts, and of the navigation within each group. */
 export const views = [
   "home",

@@ -1,5 +1,5 @@
 import { useMemo, useRef, useState } from "preact/hooks";
-import { stagedRoot } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { useFollowed } from "../design/hooks.ts";
 import { Loading } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
@@ -136,7 +136,7 @@ function Timeline({
     String(itemsMax),
   );
   // The list stays as it is during a pause, and while a longer one loads.
-  const kept = useRef<{ readonly feed: Feed; readonly itemsMax: number }>();
+  const kept = useRef<{ readonly feed: Feed; readonly itemsMax: number } | undefined>(undefined);
   const isFrozen =
     kept.current?.feed.isLive && (kept.current.itemsMax === itemsMax ? isPaused : !state?.isLive);
   if (state !== undefined && !isFrozen) kept.current = { feed: state, itemsMax };

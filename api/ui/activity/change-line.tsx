@@ -41,15 +41,22 @@ export function ChangeLine(props: {
     String(isKnown),
   );
   const before = isKnown ? (change.before ?? null) : read?.ok ? read.value : undefined;
-  const { verb, tone, text, sides, labels } = useMemo(
+  const { verb, tone, text, texts, sides, labels } = useMemo(
     () => summaryOf({ ...change, before }),
     [before, change.kind === "configPut" && change.purged?.atMs],
+  );
+  const lines = useResponse(
+    async () => {
+      const loaded = texts && (await import("./changed-lines.tsx").catch(() => undefined));
+      return texts && loaded?.changedLines(...texts);
+    },
+    String(texts !== undefined),
   );
   const decision = useResponse(() => decisionOf(change), "");
   const isLost = sides[0] === undefined && (change.kind === "configDeleted" || change.version > 1);
   const summary = (
     <code class={showsKey ? "soft" : ""}>
-      <Text text={text} />
+      <Text text={lines ?? text} />
     </code>
   );
   return (

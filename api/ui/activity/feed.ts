@@ -7,7 +7,7 @@ import {
 } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
 import { sampledPerKeyMax } from "../../../src/machine/activity.ts";
-import { stagedRoot } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { client, watch } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { watchProblem } from "../foreground.ts";

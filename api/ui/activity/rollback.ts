@@ -12,7 +12,8 @@ import {
   type SkippedLeases,
   skippedLeases,
 } from "../../../src/isomorphic/notices/skipped-leases.ts";
-import { type Change, type Failure, failureOf, isSame, type Override } from "../changes/changes.ts";
+import { type Change, type Failure, failureOf, type Override } from "../changes/changes.ts";
+import { isSame } from "../changes/content.ts";
 import { proposeOthers } from "../changes/left-out.tsx";
 import { client } from "../cluster.ts";
 import { changesOfKey, versionAt } from "./versions.ts";

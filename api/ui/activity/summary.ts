@@ -7,9 +7,8 @@ import { threeWay } from "../../../src/isomorphic/changes/three-way.ts";
 import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { differenceText, policyDifferences } from "../../../src/machine/activity.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
-import { deletionType, policyScope } from "../../../src/machine/rule-keys.ts";
-import { type Content, isSame, stagedRoot, textOf } from "../changes/changes.ts";
-import { type Line, rowsOf } from "../changes/line-diff.ts";
+import { deletionType, policyScope, stagedRoot } from "../../../src/machine/rule-keys.ts";
+import { type Content, isSame, textOf } from "../changes/content.ts";
 import { asRollout, moment, size } from "../words.ts";
 import type { KeyChange } from "./filter.ts";
 
@@ -18,6 +17,8 @@ export type Summary = {
   readonly verb: string;
   readonly tone?: "good" | "warn" | "bad";
   readonly text: string;
+  /** For a change to a text, both versions. Their `changedLines` say more than `text`. */
+  readonly texts?: readonly [old: string, next: string];
   readonly sides: readonly [before: Content | undefined, after: Content | undefined];
   readonly labels: readonly [string, string];
 };
@@ -88,6 +89,8 @@ export function summaryOf(change: KeyChange): Summary {
     ...diff,
     ...(ending ? { verb: ending, tone: "good" } : { verb: "updated" }),
     text: difference(before, change),
+    ...(isAlike(before, change) &&
+      !isJson(change.contentType) && { texts: [textOf(before), textOf(change)] }),
   };
 }
 
@@ -122,11 +125,14 @@ export function rolloutEnding(
   return isSameValue(rollout.value, after.value, jsonAsWritten) ? "promoted" : undefined;
 }
 
-/** The changed fields of JSON, or the changed lines of text. */
+function isAlike(before: Content, after: Content): boolean {
+  return before.contentType === after.contentType && !isBinary(before) && !isBinary(after);
+}
+
+/** The changed fields of JSON. Of any other values, it shows how they start. */
 function difference(before: Content, after: Content): string {
-  if (before.contentType !== after.contentType || isBinary(before) || isBinary(after))
+  if (!isAlike(before, after) || !isJson(after.contentType))
     return `${preview(before)} → ${preview(after)}`;
-  if (!isJson(after.contentType)) return changedLines(textOf(before), textOf(after));
   const fields = threeWay({ base: before.value, theirs: before.value, yours: after.value });
   const shown = (value: unknown) =>
     value === undefined ? "(not set)" : shortened(jsonAsWritten.stringify(value));
@@ -137,19 +143,7 @@ function difference(before: Content, after: Content): string {
   );
 }
 
-/** Counts lines as the diff below the summary does. */
-function changedLines(old: string, next: string): string {
-  const rows = rowsOf(old, next);
-  const shown = (line: Line | undefined) =>
-    line === undefined ? "(none)" : shortened(line.text.trimStart() || "(empty)");
-  return listed(
-    rows.filter(({ isChanged }) => isChanged),
-    ({ before, after }) =>
-      `${rows.length > 1 ? `line ${(after ?? before)?.number}: ` : ""}${shown(before)} → ${shown(after)}`,
-  );
-}
-
-function listed<Item>(changes: readonly Item[], describe: (change: Item) => string): string {
+export function listed<Item>(changes: readonly Item[], describe: (change: Item) => string): string {
   const parts = changes.slice(0, listedMax).map(describe);
   if (changes.length > listedMax) parts.push(`and ${changes.length - listedMax} more`);
   return parts.join(", ") || "same value";
@@ -165,7 +159,7 @@ function isBinary(content: Content): content is Content & { readonly value: Uint
   return content.value instanceof Uint8Array && textInBytes(content.value) === undefined;
 }
 
-function shortened(text: string): string {
+export function shortened(text: string): string {
   return text.length > previewMax
     ? `${text.slice(0, previewMax).replace(/\p{Surrogate}$/u, "")}…`
     : text;

@@ -1,43 +1,52 @@
 import { adminPagesOf } from "../design/access.ts";
+import { lazy } from "../design/lazy.tsx";
 import { granted } from "../design/permitted.tsx";
 import { EquivalentCommands } from "../parts.tsx";
 import { currentUrl, linkTo } from "../routing.ts";
-import { Audit } from "./audit.tsx";
-import { Backups } from "./backups.tsx";
-import { Policies } from "./policies.tsx";
-import { Principals } from "./principals.tsx";
-import { Roles } from "./roles.tsx";
-import { Schemas } from "./schemas.tsx";
-import { Tokens } from "./tokens.tsx";
 
 const pages = [
   {
     path: "schemas",
     title: "Schemas",
-    Page: Schemas,
+    Page: lazy(async () => (await import("./schemas.tsx")).Schemas),
     command: "schema set payments/db/ pool.schema.json",
   },
   {
     path: "policies",
     title: "Policies",
-    Page: Policies,
+    Page: lazy(async () => (await import("./policies.tsx")).Policies),
     command: "policy update prod/ --needs-approval",
   },
   {
     path: "roles",
     title: "Roles",
-    Page: Roles,
+    Page: lazy(async () => (await import("./roles.tsx")).Roles),
     command: "role set billing 'read,write:config:billing/*'",
   },
   {
     path: "principals",
     title: "Principals",
-    Page: Principals,
+    Page: lazy(async () => (await import("./principals.tsx")).Principals),
     command: "principal set invoices billing",
   },
-  { path: "tokens", title: "Tokens", Page: Tokens, command: "token create invoices --expires 30d" },
-  { path: "audit", title: "Audit log", Page: Audit, command: "audit" },
-  { path: "backups", title: "Backups", Page: Backups, command: "snapshot save store.keyhold" },
+  {
+    path: "tokens",
+    title: "Tokens",
+    Page: lazy(async () => (await import("./tokens.tsx")).Tokens),
+    command: "token create invoices --expires 30d",
+  },
+  {
+    path: "audit",
+    title: "Audit log",
+    Page: lazy(async () => (await import("./audit.tsx")).Audit),
+    command: "audit",
+  },
+  {
+    path: "backups",
+    title: "Backups",
+    Page: lazy(async () => (await import("./backups.tsx")).Backups),
+    command: "snapshot save store.keyhold",
+  },
 ] as const;
 
 export function AdminView() {

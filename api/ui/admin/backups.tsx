@@ -1,20 +1,14 @@
 import type { BackupStatus, ClusterStatus } from "../../../openapi/client/index.ts";
 import { backupFindings } from "../../../src/isomorphic/doctor/backup-findings.ts";
-import { client, pageOn } from "../cluster.ts";
 import { Ago, Badge } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";
 import { Detail, Table } from "../design/table.tsx";
 import { Empty } from "../parts.tsx";
 import { count, counted, moment, size } from "../words.ts";
+import { LeaderLink, useBackups } from "./backup-status.tsx";
 import { Findings } from "./findings.tsx";
-import { both, useLoaded } from "./loading.ts";
 import { Loaded, Page } from "./page.tsx";
 import { duration } from "./quantities.tsx";
-
-/** The status and the backups of the node that serves the page. */
-export function useBackups(denial: string | undefined) {
-  return useLoaded(() => both(client.cluster.status(), client.cluster.backups()), denial);
-}
 
 export function Backups() {
   const readDenial = useDenial([{ kind: "cluster", verb: "read" }]);
@@ -100,11 +94,4 @@ function Schedule({
       )}
     </>
   );
-}
-
-/** Opens the current page on the leader, if there is one. */
-export function LeaderLink({ node }: { readonly node: ClusterStatus }) {
-  const leader = node.members.find(({ id }) => id === node.leaderId);
-  const href = leader && pageOn(leader.apiUrl);
-  return href === undefined ? null : <a href={href}>Open this page on {leader?.id}</a>;
 }

@@ -9,7 +9,7 @@ import type { ClusterView } from "../../../src/isomorphic/doctor/view.ts";
 import { client, repeat } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { quoted } from "../words.ts";
-import { LeaderLink, useBackups } from "./backups.tsx";
+import { LeaderLink, useBackups } from "./backup-status.tsx";
 import { Findings } from "./findings.tsx";
 
 /** Each check reads every job. */

@@ -1,4 +1,4 @@
-import type { ComponentChildren, JSX } from "preact";
+import type { ComponentChildren, InputHTMLAttributes } from "preact";
 import { useId, useState } from "preact/hooks";
 import { err } from "../../../src/base/result.ts";
 import { ifUnchanged } from "../../../src/isomorphic/access/compare-and-set.ts";
@@ -77,10 +77,7 @@ export function formError(detail: string): Outcome<never> {
   return err({ code: "form", detail });
 }
 
-type InputAttributes = Pick<
-  JSX.InputHTMLAttributes,
-  "placeholder" | "required" | "maxLength" | "max"
->;
+type InputAttributes = Pick<InputHTMLAttributes, "placeholder" | "required" | "maxLength" | "max">;
 
 export function TextField(
   props: InputAttributes & {

@@ -3,7 +3,7 @@ import type { Policy, Policies as PolicyList } from "../../../openapi/generated/
 import { allOf } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import { needsManage } from "../../../src/isomorphic/doctor/roles.ts";
 import { policyRoot } from "../../../src/machine/rule-keys.ts";
-import { type Content, textOf } from "../changes/changes.ts";
+import { type Content, textOf } from "../changes/content.ts";
 import { client } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";

@@ -3,7 +3,7 @@ import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import { ok } from "../../../src/base/result.ts";
 import { allOf } from "../../../src/isomorphic/doctor/admin-tokens.ts";
 import { schemaRoot } from "../../../src/machine/rule-keys.ts";
-import { textOf } from "../changes/changes.ts";
+import { textOf } from "../changes/content.ts";
 import { client } from "../cluster.ts";
 import { lazy } from "../design/lazy.tsx";
 import { useViolation } from "../editor/use-violation.ts";

@@ -5,7 +5,8 @@ import { decidersOf } from "../../../src/isomorphic/changes/deciders.ts";
 import { mergeOf } from "../../../src/isomorphic/changes/merge.ts";
 import { versionAt } from "../../../src/isomorphic/changes/rollback.ts";
 import { principalOf } from "../../../src/machine/caller.ts";
-import { amending, draft, stagedRoot } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
+import { amending, draft } from "../changes/draft.ts";
 import { client } from "../cluster.ts";
 import { usePolled } from "../countdown.tsx";
 import { Ago, Badge, Loading } from "../design/labels.tsx";
@@ -61,7 +62,7 @@ export function ChangeRequestCard({ id, onDone }: Props & { readonly id: number 
   const [writes, setWrites] = useState(0);
   const read = usePolled(() => readRequest(id), `${id} ${writes}`)?.value;
   // A failed read must not close a dialog, or forget what the reviewer has seen.
-  const last = useRef<ChangeRecord>();
+  const last = useRef<ChangeRecord | undefined>(undefined);
   if (read?.ok) last.current = read.value;
   if (read === undefined) return <Loading />;
   if (!read.ok && read.error.code === "change_request_not_found")

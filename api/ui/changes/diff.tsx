@@ -4,7 +4,7 @@ import { isJson } from "../../../openapi/client/config/value.ts";
 import { Masked } from "../design/sensitive.tsx";
 import { Text } from "../design/text.tsx";
 import { count, counted } from "../words.ts";
-import { type Content, textOf } from "./changes.ts";
+import { type Content, textOf } from "./content.ts";
 import { type Fold, folded, isShort, type Piece, piecesOf, type Row, rowsOf } from "./line-diff.ts";
 
 /** An undefined side means that the key is not set. */

@@ -2,7 +2,7 @@ import { jsonAsWritten } from "../../../src/base/exact-json.ts";
 import type { FieldChange } from "../../../src/isomorphic/changes/three-way.ts";
 import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { Text } from "../design/text.tsx";
-import type { Content } from "./changes.ts";
+import type { Content } from "./content.ts";
 import { Diff } from "./diff.tsx";
 
 /**

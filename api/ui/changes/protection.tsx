@@ -1,12 +1,12 @@
 import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
 import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
-import { governs } from "../../../src/machine/rule-keys.ts";
+import { governs, stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
 import { useDenial } from "../design/permitted.tsx";
 import { knownPolicies } from "../design/sensitive.tsx";
-import { type Change, type Failure, type Override, stagedRoot } from "./changes.ts";
+import type { Change, Failure, Override } from "./changes.ts";
 
 /**
  * The caller sees only the policies of prefixes that it may read in full, so a write must still

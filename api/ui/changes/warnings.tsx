@@ -3,7 +3,8 @@ import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
 import { client } from "../cluster.ts";
 import { isMasked } from "../design/sensitive.tsx";
 import { Text } from "../design/text.tsx";
-import { type Change, textOf } from "./changes.ts";
+import type { Change } from "./changes.ts";
+import { textOf } from "./content.ts";
 import { useLeaseWarnings } from "./lease-warnings.tsx";
 
 type Checks = "references" | "all";

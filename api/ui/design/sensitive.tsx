@@ -5,7 +5,7 @@ import type { Policies } from "../../../openapi/generated/types.ts";
 import { isSensitive, mask } from "../../../src/isomorphic/access/sensitive.ts";
 import { mayUseSome } from "../../../src/machine/identity/authorize.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
-import { client } from "../cluster.ts";
+import { beforeValues, request, revisionOf } from "../cluster.ts";
 import { isWithdrawn } from "./caller.ts";
 import { granted, isIdentified, mayRead, refreshSelf } from "./permitted.tsx";
 
@@ -31,19 +31,55 @@ export const knownPolicies: { value: Policies } = {
   value: { items: [], sensitivePrefixes: [], protectedPrefixes: [] },
 };
 
-export async function refreshSensitive(): Promise<void> {
-  if (!mayRead("config")) return;
+/** The revision at which the policies were last read. */
+let readAt = 0;
+/** The newest revision whose values wait for the policies. */
+let wanted = 0;
+let reading: Promise<boolean> | undefined;
+/** Limits the reads that a busy store causes. */
+let rest: Promise<unknown> | undefined;
+const restMs = 200;
+
+/** Reads the sensitive prefixes, or joins the read under way. Returns whether it succeeded. */
+export function refreshSensitive(): Promise<boolean> {
+  reading ??= Promise.resolve(rest)
+    .then(readPrefixes)
+    .catch(() => false)
+    .finally(() => {
+      reading = undefined;
+      rest = new Promise((resolve) => setTimeout(resolve, restMs));
+    });
+  return reading;
+}
+
+// A policy and its first secret can be written together, so a value waits for policies as new as it.
+beforeValues.run = async (revision) => {
+  while (revision > readAt && mayRead("config")) {
+    wanted = Math.max(wanted, revision);
+    if (await refreshSensitive()) continue;
+    prefixes.value = undefined;
+    return;
+  }
+};
+
+async function readPrefixes(): Promise<boolean> {
+  if (!mayRead("config")) return false;
   const asker = caller.peek();
-  const policies = await client.config.policies.usage({ consistency: "stale", timeoutMs: 2_000 });
-  if (!policies.ok) return;
-  const found = policies.value.sensitivePrefixes;
+  const least = wanted;
+  wanted = 0;
+  const query = `consistency=stale${least > 0 ? `&minRevision=${least}` : ""}`;
+  const response = await request(`/v1/policies?${query}`, 4_000);
+  if (!response.ok) return false;
+  const policies = (await response.json()) as Policies;
+  const found = policies.sensitivePrefixes;
   // The node names only the prefixes that the caller may use. So one that is missing may mean a
   // lost permission, and not a removed policy.
   const mayUnmask = prefixes.peek()?.some((prefix) => !found.includes(prefix)) ?? true;
-  if (mayUnmask && !(await refreshSelf())) return;
-  if (caller.peek() !== asker) return;
-  knownPolicies.value = policies.value;
+  if ((mayUnmask && !(await refreshSelf())) || caller.peek() !== asker) return false;
+  readAt = Math.max(least, revisionOf(response));
+  knownPolicies.value = policies;
   if (JSON.stringify(found) !== JSON.stringify(prefixes.peek())) prefixes.value = found;
+  return true;
 }
 
 /** Whether the values of `key` are sensitive, or not known not to be. */

@@ -3,20 +3,13 @@
  * common base, and writes nothing until the user chooses.
  */
 
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { isJson as isJsonType } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { weakenedPolicies } from "../../../src/isomorphic/changes/reserved-keys.ts";
-import {
-  type Change,
-  type Content,
-  draft,
-  failureOf,
-  type Outcome,
-  propose,
-  setDrafted,
-  textOf,
-} from "../changes/changes.ts";
+import { type Change, failureOf, type Outcome, propose } from "../changes/changes.ts";
+import { type Content, textOf } from "../changes/content.ts";
+import { draft, setDrafted } from "../changes/draft.ts";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { sendOnce } from "../changes/send-once.ts";
 import { ChangeWarnings } from "../changes/warnings.tsx";
@@ -89,7 +82,7 @@ export function Editor(props: {
     setConflict(undefined);
     setOverwrites(undefined);
   }, [name]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     form.current?.querySelector<HTMLElement>(".masked button")?.focus();
     // The Edit button returns with the render that removes the editor.
     const editButton = () => (isNew ? null : document.querySelector("article > header button"));

@@ -1,8 +1,9 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { nameOf } from "../../../src/machine/caller.ts";
-import { isReserved } from "../../../src/machine/rule-keys.ts";
-import { draft, type Outcome, stagedRoot } from "../changes/changes.ts";
+import { isReserved, stagedRoot } from "../../../src/machine/rule-keys.ts";
+import type { Outcome } from "../changes/changes.ts";
+import { draft } from "../changes/draft.ts";
 import type { OnOutcome } from "../changes/outcome.tsx";
 import { KeyClients } from "../clients/lazy-key-clients.ts";
 import { base, client } from "../cluster.ts";
@@ -70,7 +71,7 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: On
     () => client.config.get(name),
     String(Math.max(stored?.revision ?? 0, modRevision ?? 0)),
   );
-  const latest = useRef<ConfigItem>();
+  const latest = useRef<ConfigItem | undefined>(undefined);
   if (read?.ok) latest.current = read.value;
   else if (read?.error.code === "key_not_found") latest.current = undefined;
   const entry = latest.current;
@@ -140,6 +141,9 @@ export function EntryView(props: { readonly name: string; readonly onOutcome: On
       )}
       {stored !== undefined && !isReserved(name) && (
         <KeyClients name={name} isRollout={entry?.rollout !== undefined} key={stored.revision} />
+      )}
+      {problem === notFound && !isReserved(name) && (
+        <KeyClients name={name} isRollout={false} isDeleted />
       )}
       {mode === "edit" ? (
         <Editor

@@ -3,14 +3,8 @@ import { useState } from "preact/hooks";
 import { type ConfigItem, pagesOf } from "../../../openapi/client/index.ts";
 import { ok } from "../../../src/base/result.ts";
 import { changesMax } from "../../../src/isomorphic/changes/writes.ts";
-import {
-  type Change,
-  failureOf,
-  type Outcome,
-  propose,
-  save,
-  stagedRoot,
-} from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
+import { type Change, failureOf, type Outcome, propose, save } from "../changes/changes.ts";
 import { useParts } from "../changes/in-parts.tsx";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
 import { ChangeWarnings } from "../changes/warnings.tsx";

@@ -1,6 +1,8 @@
 import { useMemo, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../openapi/client/index.ts";
-import { type Outcome, stagedRoot, textOf } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
+import type { Outcome } from "../changes/changes.ts";
+import { textOf } from "../changes/content.ts";
 import type { OnOutcome } from "../changes/outcome.tsx";
 import { useProtection } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";

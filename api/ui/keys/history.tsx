@@ -1,10 +1,10 @@
 import { useRef, useState } from "preact/hooks";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { ChangeLine, OverrideNote } from "../activity/change-line.tsx";
 import type { Rollback } from "../activity/rollback.ts";
 import type { RolledBack } from "../activity/rollback-dialog.tsx";
 import { changesOfKey, withBefore } from "../activity/versions.ts";
 import { ChangeRequestByline } from "../change-requests/byline.tsx";
-import { stagedRoot } from "../changes/changes.ts";
 import { useResponse } from "../design/hooks.ts";
 import { ResultNotice } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";

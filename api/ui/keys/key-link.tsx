@@ -1,4 +1,4 @@
-import { stagedRoot } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { Text } from "../design/text.tsx";
 import { linkTo } from "../routing.ts";
 

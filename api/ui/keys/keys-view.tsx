@@ -1,5 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
-import { amending, type Change, draft, type Outcome, setDrafted } from "../changes/changes.ts";
+import type { Change, Outcome } from "../changes/changes.ts";
+import { amending, draft, setDrafted } from "../changes/draft.ts";
 import { type OnOutcome, OutcomeNotice } from "../changes/outcome.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { Confirm } from "../parts.tsx";

@@ -18,7 +18,8 @@ import { withStoredTypes } from "../../../src/isomorphic/formats/stored-types.ts
 import { textInBytes } from "../../../src/isomorphic/formats/text.ts";
 import { secretMistake, sensitiveIn } from "../../../src/isomorphic/notices/secret-mistakes.ts";
 import { policyScope } from "../../../src/machine/rule-keys.ts";
-import { type Change, type Content, isSameAsShown } from "../changes/changes.ts";
+import type { Change } from "../changes/changes.ts";
+import { type Content, isSameAsShown } from "../changes/content.ts";
 import type { Copy } from "../changes/save-checks.ts";
 import { client } from "../cluster.ts";
 import { count } from "../words.ts";

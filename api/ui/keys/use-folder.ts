@@ -2,7 +2,7 @@ import { useRef } from "preact/hooks";
 import { isJson } from "../../../openapi/client/config/value.ts";
 import type { ConfigItem, WatchEvent } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { stagedRoot } from "../changes/changes.ts";
+import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { client, watch } from "../cluster.ts";
 import { useFollowed } from "../design/hooks.ts";
 import { usePartialDenial } from "../design/permitted.tsx";

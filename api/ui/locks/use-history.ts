@@ -38,7 +38,7 @@ export function useHistory(target: Target): History {
     void (async () => {
       const start = isWhole ? 1 : await recentStart(target);
       if (typeof start === "string") return show({ problem: start });
-      for (let from = start; ; ) {
+      for (let from = start; ;) {
         const attempts = new Attempts();
         const earlier = from === start && from > 1 ? { lookBack: () => setWhole(true) } : {};
         let failure: WatchFailure | undefined;

@@ -3,7 +3,8 @@ import type { ConfigItem } from "../../../openapi/client/index.ts";
 import { ResultNotice } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { Action } from "../design/permitted.tsx";
-import { isRunning, type Question, useStartRoute } from "./running.tsx";
+import { useStartRoute } from "./routes.ts";
+import { isRunning, type Question } from "./running.tsx";
 
 const RolloutCard = lazy(async () => (await import("./rollout-card.tsx")).RolloutCard);
 const RolloutDialog = lazy(async () => (await import("./rollout-dialog.tsx")).RolloutDialog);

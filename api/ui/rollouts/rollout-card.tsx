@@ -8,7 +8,8 @@ import { Action, Denial, useDenial } from "../design/permitted.tsx";
 import { Person } from "../design/person.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { moment } from "../words.ts";
-import { isCovered, type Question, type Running, useRolloutRoute } from "./running.tsx";
+import { isCovered, useRolloutRoute } from "./routes.ts";
+import type { Question, Running } from "./running.tsx";
 import { NextStep, Steps } from "./steps.tsx";
 
 export function RolloutCard(props: {

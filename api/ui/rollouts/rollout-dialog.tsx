@@ -9,7 +9,8 @@ import { KeyClients } from "../clients/lazy-key-clients.ts";
 import { client } from "../cluster.ts";
 import { Confirm, Problem } from "../parts.tsx";
 import { Values } from "./rollout-card.tsx";
-import { isCovered, type Question, type Running, useRolloutRoute } from "./running.tsx";
+import { isCovered, useRolloutRoute } from "./routes.ts";
+import type { Question, Running } from "./running.tsx";
 
 type Refusal = { readonly code: string; readonly detail: string };
 

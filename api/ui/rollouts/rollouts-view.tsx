@@ -9,9 +9,9 @@ import { Empty, EquivalentCommands, Problem } from "../parts.tsx";
 import { currentUrl, goTo, linkTo } from "../routing.ts";
 import { quoted } from "../words.ts";
 import { RolloutCard } from "./rollout-card.tsx";
-import { RolloutDialog } from "./rollout-dialog.tsx";
 import { followRollouts, type Question, type Rollouts } from "./running.tsx";
 
+const RolloutDialog = lazy(async () => (await import("./rollout-dialog.tsx")).RolloutDialog);
 const StartForm = lazy(async () => (await import("./start-form.tsx")).StartForm);
 
 export function RolloutsView() {

@@ -2,7 +2,8 @@ import { useEffect, useId, useMemo, useRef, useState } from "preact/hooks";
 import { isJson } from "../../../openapi/client/config/value.ts";
 import type { ConfigEntry } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { failureOf, textOf } from "../changes/changes.ts";
+import { failureOf } from "../changes/changes.ts";
+import { textOf } from "../changes/content.ts";
 import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { CommentField } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
@@ -17,9 +18,9 @@ import { useViolation } from "../editor/use-violation.ts";
 import { ValueField } from "../editor/value-field.tsx";
 import { KeyLink } from "../keys/key-link.tsx";
 import { Problem } from "../parts.tsx";
-import { confirmDiscard, useUnsaved } from "../routing.ts";
+import { confirmDiscard, useUnsaved } from "../unsaved.ts";
 import { initialLabels, initialSteps, LabelFields, StepFields, stepOf } from "./plan-fields.tsx";
-import { useStartRoute } from "./running.tsx";
+import { useStartRoute } from "./routes.ts";
 
 /** Receives a sentence that says what was done, or undefined if the user cancelled. */
 type Done = (text: string | undefined) => void;
@@ -44,10 +45,10 @@ export function StartForm(props: {
   useEffect(() => field.current?.focus(), []);
   const found = useResponse(() => lookUp(name), `${reloads} ${name}`);
   // The plan stays on screen while its key is read again after a conflict, even if that fails.
-  const latest = useRef<ConfigEntry>();
+  const latest = useRef<ConfigEntry | undefined>(undefined);
   if (found?.entry !== undefined || latest.current?.key !== name) latest.current = found?.entry;
   const entry = latest.current;
-  const guard = useRef<Guard>();
+  const guard = useRef<Guard | undefined>(undefined);
   if (isFixed && entry === undefined && found === undefined) return <Loading />;
   return (
     <section class="card rollout-start" aria-label="Start a rollout">
