@@ -52,7 +52,7 @@ const groups: Record<string, Record<string, string>> = {
     "Requests remembered for idempotency": `${count(machine.requestsMax)}, for ${duration(machine.requestAgeMsMax)}`,
     Schemas: `${machine.schemasMax}, ${bytes(machine.schemaBytesMax)} each`,
     Policies: count(machine.policiesMax),
-    "Active rollouts": `${machine.rolloutsMax}, each with ${machine.rolloutStepsMax} steps and a value of ${bytes(machine.rolloutBytesMax)}`,
+    "Active rollouts": `${machine.rolloutsMax}, each started with ${machine.rolloutStepsMax} steps and a value of ${bytes(machine.rolloutBytesMax)}`,
     Roles: `${count(machine.rolesMax)}, each with ${machine.grantsPerRoleMax} grants`,
     Principals: `${count(machine.principalsMax)}, each with ${machine.rolesPerPrincipalMax} roles`,
     Tokens: count(machine.tokensMax),

@@ -6,7 +6,7 @@ export function rolloutLines(rollout: ChangeRecord["rollout"]): readonly string[
   if (rollout === undefined) return [];
   const steps = rollout.steps.map(
     ({ percent, forMs }) =>
-      `${percent}% ${forMs === undefined ? "until promote or abort" : `for ${formatDuration(forMs)}`}`,
+      `${percent}% ${forMs === undefined ? "until raise, promote or abort" : `for ${formatDuration(forMs)}`}`,
   );
   return [
     `Rollout: ${steps.join(", then ")}`,

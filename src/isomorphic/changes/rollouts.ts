@@ -39,22 +39,43 @@ export function effectOn(
   return isRaise ? "raises" : "replaces";
 }
 
-/** What approving `request` does to the rollout that its key `key` has, if it has one. */
-export function approvalEffect(
-  request: ChangeRecord,
-  key: string,
-): { readonly effect: ReturnType<typeof effectOn>; readonly text: string } | undefined {
+type ApprovalEffect = {
+  readonly effect: ReturnType<typeof effectOn> | "restarts";
+  readonly text: string;
+};
+
+/**
+ * What approving `request` does to the rollout that its key `key` has, or has just lost. A proposed
+ * raise can outlast its rollout's step, or the rollout itself, so this depends on the key as it is now.
+ */
+export function approvalEffect(request: ChangeRecord, key: string): ApprovalEffect | undefined {
   const change = request.changes.find((one) => one.key === key);
-  const running = (change?.movedTo ?? change?.base)?.entry?.rollout;
-  if (change === undefined || running === undefined) return undefined;
-  const effect = effectOn(
-    running,
-    change.deletes ? undefined : change.proposed.entry,
-    request.rollout,
-  );
+  const current = (change?.movedTo ?? change?.base)?.entry;
+  if (change === undefined || current === undefined) return undefined;
+  const running = current.rollout;
+  const percent = request.rollout?.steps[0]?.percent;
+  if (running === undefined) {
+    // The cluster writes this comment for every abort.
+    if (percent === undefined || !current.comment?.startsWith("rollout aborted")) return undefined;
+    const text = `The last change to ${key} was: ${current.comment}. Approving starts a rollout again, at ${percent}% of clients.`;
+    return { effect: "restarts", text };
+  }
+
+  const version = change.deletes ? undefined : change.proposed.entry;
+  const effect = effectOn(running, version, request.rollout);
+  const lead = `Approving ${effect} the rollout of ${key}`;
+  if (effect === "raises") {
+    const isLast = request.rollout?.steps.length === 1;
+    const then = isLast
+      ? " That is its last step, in which any writer of the key can promote it."
+      : "";
+    return { effect, text: `${lead} from ${running.percent}% to ${percent}% of clients.${then}` };
+  }
   const rest =
-    effect === "raises"
-      ? ` from ${running.percent}% to ${request.rollout?.steps[0]?.percent}% of clients.`
-      : `, which is at ${running.percent}% of clients${effect === "promotes" ? ": all of them get its value at once." : "."}`;
-  return { effect, text: `Approving ${effect} the rollout of ${key}${rest}` };
+    effect === "promotes"
+      ? ": all of them get its value at once."
+      : percent !== undefined && percent < running.percent
+        ? `. The new one starts at ${percent}%, so the others go back to the old value.`
+        : ".";
+  return { effect, text: `${lead}, which is at ${running.percent}% of clients${rest}` };
 }

@@ -138,7 +138,7 @@ test("a proposed rollout says so, with its steps", () => {
   );
   expect(text).toContain("Change request 7 proposed: rollout of 1 key");
   expect(text).toMatch(
-    /Rollout: 5% for .*, then 50% until promote or abort. Health key: &lt;ok&gt;/,
+    /Rollout: 5% for .*, then 50% until raise, promote or abort. Health key: &lt;ok&gt;/,
   );
 });
 
