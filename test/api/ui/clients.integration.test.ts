@@ -53,6 +53,18 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await see(clientsIn(other), "2 clients have received this value.");
   });
 
+  test("a deleted key's page names the clients that reject the deletion", async () => {
+    await site.put("pair/need", "1");
+    const validate = (value) =>
+      "need" in value ? { value } : { issues: [{ message: "required", path: ["need"] }] };
+    await start("needy", "pair/", {
+      schema: { "~standard": { version: 1, vendor: "test", validate } },
+    });
+    await site.remove("pair/need");
+    const page = await site.open("ann", "config/pair/need");
+    await see(clientsIn(page), "1 client has rejected this key's deletion.");
+  });
+
   test("a rollout names the client that rejects it, also in the confirmation of its promotion", async () => {
     await site.put("roll/size", "1");
     await start("canary-1", "roll/", { subject: { id: "c", labels: { ring: "canary" } } });

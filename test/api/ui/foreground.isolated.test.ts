@@ -62,12 +62,12 @@ describe("a watch", () => {
     async (kind) => {
       const { sessions, setHidden, follow } = openTab();
       const { seen } = await follow("now");
-      await sessions[0].send({ kind, revision: 7 });
+      await sessions[0].send({ kind, revision: 7, events: [] });
       await setHidden(true);
       expect(sessions.map(({ signal }) => signal.aborted)).toEqual([true]);
       await setHidden(false);
       expect(sessions[1]).toMatchObject({ from: { revision: 8 }, storeId: "store-1" });
-      await sessions[1].send({ kind: "events", revision: 8 });
+      await sessions[1].send({ kind: "events", revision: 8, events: [] });
       expect(seen).toEqual([`${kind} 7`, "events 8"]);
     },
   );

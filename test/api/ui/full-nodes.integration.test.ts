@@ -9,7 +9,7 @@ import { hasBrowser, openPage, startBrowser } from "./browser.ts";
 async function fill({ apiUrl }): Promise<void> {
   const metrics = await (await fetch(`${apiUrl}/metrics`)).text();
   const max = Math.ceil(Number(/^keyhold_connections_max (\d+)/m.exec(metrics)[1]) / 100);
-  for (let open = 0; open < max; ) {
+  for (let open = 0; open < max;) {
     const socket = connect(Number(new URL(apiUrl).port), "127.0.0.1").on("error", () => {});
     onTestFinished(() => void socket.destroy());
     socket.write("GET /v1/watch?prefix=a/ HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { folded, isShort, piecesOf, rowsOf } from "../../../api/ui/changes/line-diff.ts";
 import { invisible } from "../../../src/base/invisible.ts";
@@ -52,7 +52,7 @@ test("with too many edits, everything between the first and the last is marked",
   ).toHaveLength(3_999);
 });
 
-test("a diff holds every line of both texts, and marks every pair that differs", () => {
+test("a diff holds every line of both texts, and marks every pair that differs", async () => {
   const text = fc
     .array(fc.constantFrom("a", "b", "", "a\r"), { size: "medium" })
     .map((all) => `${all.join("\n")}\n`);
@@ -60,7 +60,7 @@ test("a diff holds every line of both texts, and marks every pair that differs",
   const edited = fc
     .tuple(text, text, text, text)
     .map(([head, old, fresh, tail]) => [head + old + tail, head + fresh + tail]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.tuple(text, text), edited), ([before, after]) => {
       const rows = folded(rowsOf(before, after)).flatMap((part) =>
         "rows" in part ? part.rows : part,

@@ -43,6 +43,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(page, "Start a rollout").click();
     await page.getByLabel("Key", { exact: true }).fill("brief/k");
     await see(page, expiry("brief/k"));
+    await page.getByRole("textbox", { name: /^Value/ }).fill("2");
     await button(page, "Start rollout").click();
     await button(page, "Promote").click();
     await see(page.getByRole("dialog"), expiry("brief/k"));

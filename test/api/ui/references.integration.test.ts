@@ -109,7 +109,7 @@ describe.skipIf(!hasBrowser)("in a browser", () => {
   test("the viewer links each Socket.IO message to its schema", async () => {
     const page = await open("/docs");
     await page.locator("#nav-bar").getByText("Socket.IO", { exact: true }).click();
-    await page.getByRole("link", { name: "WatchOpen", exact: true }).click();
+    await page.getByRole("main").getByRole("link", { name: "WatchOpen", exact: true }).click();
     await page.locator("#cmp--schemas-watchopen").getByText("targets").first().waitFor();
   });
 
