@@ -30,7 +30,7 @@ TAG :=
 bin := node_modules/.bin
 # The native compiler is ten times faster. The generator and tests need the API of `typescript`.
 tsc := node node_modules/typescript-native/bin/tsc
-# From Node.js 22 on, the many processes that tests start share compiled code.
+# The many processes that tests start share compiled code.
 vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vitest run --config test/vitest.config.ts
 # npm writes this file last, so it serves as the installation's stamp.
 installed := node_modules/.package-lock.json
@@ -38,7 +38,7 @@ installed := node_modules/.package-lock.json
 tools := test/tools/node_modules/.package-lock.json
 quick := --project unit --project isolated
 
-.PHONY: test-full test-shuffled coverage mutate document test-integration test-deploy test-long test-versions test-load test-power test-mutants test-soak build-programs build-tools chaos audit release
+.PHONY: test-full test-shuffled coverage mutate document test-integration test-deploy test-long test-load test-power test-mutants test-soak build-programs build-tools chaos audit release
 .PHONY: help run demo test check types contract lint unused sbom signatures fix generate build bench simulate soak access fuzz clean packages packages-long node
 
 help:
@@ -80,17 +80,12 @@ test-deploy: build ## Test installs, the chart and upgrades (SIZE=full)
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.
-test-long: ## Run the six parts below, for well over an hour
-	@$(MAKE) -j1 --keep-going test-shuffled test-versions test-load test-power test-mutants test-soak
+test-long: ## Run the five parts below, for well over an hour
+	@$(MAKE) -j1 --keep-going test-shuffled test-load test-power test-mutants test-soak
 
 # Tests multiply the seed, and the product must fit in 32 bits.
 test-shuffled: build-programs ## Run the quick tests in a random order, with a new seed
 	@SHUFFLE=1 SEED=$$(($(FROM) % 100000)) $(vitest) $(quick)
-
-test-versions: build-programs ## Run the quick and slow tests on each supported Node.js
-	@for major in 26 24 22 20; do \
-	  node=$$(.ci/node $$major) && echo "On Node.js $$("$$node" --version):" && \
-	  PATH=$${node%/*}:$$PATH $(vitest) $(quick) --project slow || exit; done
 
 test-load: build ## Run *.long.test.ts, and test-deploy at its full size
 	@node --import tsx test/upgrade/build-release.ts
@@ -112,9 +107,8 @@ coverage: build $(tools) ## Show the code that no test runs, in dist/coverage (T
 	@$(vitest) --coverage $(or $(TESTS),$(covered))
 	@node --import tsx test/tools/untaken.ts
 
-# Stryker needs Node.js 22 or later.
 mutate: build $(tools) ## List the mutants that tests miss (FILES=, SINCE=, SAMPLE=)
-	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" "$$(.ci/node 24)" --import tsx test/tools/mutate.ts $(FILES) \
+	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" node --import tsx test/tools/mutate.ts $(FILES) \
 	  --since="$(SINCE)" --sample="$(SAMPLE)" --seed="$(SEED)" --only="$(MUTANTS)" --tests="$(TESTS)" --workers="$(WORKERS)" \
 	  --budget="$(BUDGET)"
 
@@ -210,7 +204,7 @@ $(tools): test/tools/package-lock.json | node
 	@touch $@
 
 node:
-	@command -v node npm >/dev/null || { echo "Keyhold needs Node.js >= 20.19 with npm: https://nodejs.org" >&2; exit 1; }
+	@command -v node npm >/dev/null || { echo "Keyhold needs Node.js >= 26.10 with npm: https://nodejs.org" >&2; exit 1; }
 	@found=$$(node -p process.versions.node); IFS=. read -r major minor _ <<< "$$found"; \
-	  if [ "$$major" -lt 20 ] || { [ "$$major" -eq 20 ] && [ "$$minor" -lt 19 ]; }; then \
-	    echo "Keyhold needs Node.js >= 20.19; $$(command -v node) is $$found." >&2; exit 1; fi
+	  if [ "$$major" -lt 26 ] || { [ "$$major" -eq 26 ] && [ "$$minor" -lt 10 ]; }; then \
+	    echo "Keyhold needs Node.js >= 26.10; $$(command -v node) is $$found." >&2; exit 1; fi

@@ -23,7 +23,7 @@ updates:
         dependency-type: development
         update-types: [minor, patch]
     ignore:
-      # The types must be those of the oldest supported Node.js.
+      # The types must be those of the Node.js in `engines`.
       - dependency-name: "@types/node"
         update-types: ["version-update:semver-major"]
 

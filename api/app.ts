@@ -57,7 +57,6 @@ export type AppOptions = {
    */
   readonly certificateDaysLeft?: () => number | null;
   readonly hasPeerCertificate?: boolean;
-  readonly tlsLeaksMemory?: boolean;
   /** Returns the id of the master key that this node encrypts with, if it has one. */
   readonly encryptionKeyId?: NodeFacts["encryptionKeyId"];
   /** The names of the recovery settings that are set. */
@@ -157,7 +156,6 @@ export function createApp(options: AppOptions): App {
     auth,
     certificateDaysLeft,
     hasPeerCertificate,
-    tlsLeaksMemory: options.tlsLeaksMemory ?? false,
     encryptionKeyId,
     recoverySettings,
     directoriesAhead,

@@ -9,8 +9,8 @@ import { build } from "esbuild";
 
 const directory = "dist/bin";
 /**
- * Subcommands that scripts call in loops. They share the entry file with the SDK, because each
- * extra file adds a fifth to their run time.
+ * Subcommands that scripts call in loops. They share `main.js` with the SDK, because each further
+ * file would add to their run time.
  */
 const eagerCommands = /\/src\/cli\/commands\/(keys|lock|status)\.js$/;
 
@@ -64,7 +64,7 @@ const unusedPackages = {
   },
 };
 
-/** The lazily imported modules outside the entry file: their paths by output name. */
+/** The lazily imported modules outside `main.js`: their paths by output name. */
 const later = {};
 const leaveForLater = {
   name: "leave for later",
@@ -86,7 +86,7 @@ const settings = {
   bundle: true,
   format: "esm",
   platform: "node",
-  target: "node20",
+  target: "node26",
   // These load native code from their own directories.
   external: ["lmdb", "msgpackr"],
   // The package's default build loads its files in a way that a bundler cannot follow.
@@ -104,9 +104,18 @@ const settings = {
 };
 
 rmSync(directory, { recursive: true, force: true });
+await build({
+  bundle: true,
+  format: "esm",
+  // It tells the user of an old Node.js to upgrade. This is the first version with top-level await.
+  target: "node14.8",
+  entryPoints: ["dist/src/cli/keyhold.js"],
+  external: ["./main.js"],
+  outdir: directory,
+});
 const first = await build({
   ...settings,
-  entryPoints: { keyhold: "dist/src/cli/main.js" },
+  entryPoints: ["dist/src/cli/main.js"],
   outdir: directory,
   plugins: [leaveForLater, modulesOfNode, withoutCron],
 });

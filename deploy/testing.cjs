@@ -11,10 +11,7 @@ const server = "../src/server/test-cluster.js";
 
 exports.createTestCluster = async function createTestCluster(options) {
   const host = runInThisContext("process");
-  // Node.js 21 and 22.0 to 22.11 cannot require an ES module.
-  const loaded = host.features.require_module
-    ? host.getBuiltinModule("node:module").createRequire(__filename)(server)
-    : await import(server);
+  const loaded = host.getBuiltinModule("node:module").createRequire(__filename)(server);
   const cluster = await loaded.createTestCluster(options);
   // The SDK runs in the sandbox, and registers its holds and schedules there.
   for (const key of ["keyhold.testing.holds", "keyhold.testing.schedules"].map(Symbol.for))

@@ -1,9 +1,6 @@
-import { execFileSync } from "node:child_process";
-import { accessSync, constants, existsSync, readdirSync, realpathSync } from "node:fs";
+import { accessSync, constants, existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { tlsLeakOf } from "../src/settings/tls-leak.ts";
-import { projectRoot } from "./kit/project-root.ts";
 
 // The same places as in .ci/packages.
 const prefix =
@@ -53,17 +50,6 @@ export function program(name: string): string {
   const path = find(name);
   if (path === undefined) throw new Error(`${name} is not installed. Run: make packages`);
   return path;
-}
-
-/** The path of the Node.js with a major version, which is installed if need be. */
-export function nodeOfVersion(major: string): string {
-  return execFileSync(join(projectRoot(), ".ci/node"), [major], { encoding: "utf8" }).trim();
-}
-
-/** The path of a Node.js on which a node founds a cluster with TLS beyond loopback. */
-export function nodeForTls(): string {
-  const exposed = { peerHost: "::", peerCertFile: "node.crt", apiHost: "", apiClientCaFile: "" };
-  return tlsLeakOf(exposed) === undefined ? process.execPath : realpathSync(nodeOfVersion("26"));
 }
 
 /** For `describe.skipIf`. Always false with CI=true, where a missing program must fail the test. */

@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 90
     container:
       # `make packages` installs from Debian, as root.
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Tests wait for orphaned processes to disappear, which needs an init process. Some also create
       # network namespaces and mount file systems, which Docker's defaults deny.
       options: --init --privileged

@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # Power cuts mount file systems on loop devices, and the image's tests create namespaces.
       # Only a privileged container may do either.
       options: --init ${{ (matrix.target == 'test-power' || matrix.target == 'test-load') && '--privileged --volume /dev:/dev' || '' }}
@@ -40,31 +40,12 @@ jobs:
       - run: make ${{ (matrix.target == 'test-power' || matrix.target == 'test-load') && 'packages-long' || 'packages' }}
       - run: make ${{ matrix.target }}
 
-  # What `make test-versions` does on one machine.
-  versions:
-    name: Node.js ${{ matrix.node }}
-    strategy:
-      fail-fast: false
-      matrix:
-        node: ["20.19", "22", "24", "26"]
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: ${{ matrix.node }}
-      # Without CI=true, the few tests that need other programs are skipped.
-      - run: env -u CI make test-full
-
   # Not in CI, where a new advisory would fail a change that has nothing to do with it.
   audit:
     name: make audit
     runs-on: ubuntu-latest
     timeout-minutes: 10
-    container: node:24-bookworm
+    container: node:26-bookworm
     steps:
       - uses: actions/checkout@v4
         with:

@@ -24,7 +24,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v4
@@ -131,9 +131,7 @@ jobs:
           name: files
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
-          # Trusted publishing needs npm 11.5.1, which the first releases of Node.js 24 lack.
-          check-latest: true
+          node-version: 26
           registry-url: https://registry.npmjs.org
       - run: npm publish "./${{ matrix.package }}-${TAG#v}.tgz" --access public --ignore-scripts
 

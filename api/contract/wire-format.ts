@@ -177,7 +177,6 @@ export type NodeFacts = {
   readonly version: string;
   readonly auth: "off" | "required";
   readonly hasPeerCertificate: boolean;
-  readonly tlsLeaksMemory: boolean;
   readonly certificateDaysLeft: () => number | null;
   readonly encryptionKeyId: () => string | undefined;
   readonly recoverySettings: readonly string[];
@@ -193,7 +192,6 @@ export function clusterShape(
     version,
     auth,
     hasPeerCertificate,
-    tlsLeaksMemory,
     certificateDaysLeft,
     encryptionKeyId,
     recoverySettings,
@@ -240,7 +238,6 @@ export function clusterShape(
     watches: status.watches,
     certificateDaysLeft: certificateDaysLeft(),
     hasPeerCertificate,
-    tlsLeaksMemory,
     requiresAuthentication: auth === "required",
     encryptsAtRest: status.protections.includes("encryption"),
     encryptionKeyId: encryptionKeyId() ?? null,

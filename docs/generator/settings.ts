@@ -35,9 +35,8 @@ JSON or TOML. Write sizes in bytes and durations in milliseconds, without a unit
 
 An invalid or unknown setting stops the start with [exit code](exit-codes.md) 2, and an unsafe one with 78.
 
-- \`keyhold config check\` validates the settings and the files that they name, and fails on a
-  [version of Node.js that would leak memory](../operations/sizing.md#memory). On another machine, pass \`--settings-only\`. It
-  opens no port and no data directory, and contacts no other service, so only a start finds problems there.
+- \`keyhold config check\` validates the settings and the files that they name. On another machine, pass \`--settings-only\`.
+  It opens no port and no data directory, and contacts no other service, so only a start finds problems there.
 - \`keyhold config print\` shows every value and its source, as a YAML settings file. A secret that is set appears as
   \`null\`. A node rejects that value unless the secret is in its environment.
 - Both also accept a systemd environment file in \`--config\`. \`keyhold server\` does not: systemd passes it that file's variables.

@@ -9,7 +9,6 @@ import { memberName } from "../base/member-name.ts";
 import { awaitStoreStopped } from "../bootstrap/discovery.ts";
 import { SettingContradicted } from "../bootstrap/errors.ts";
 import { storeIdOf } from "../bootstrap/formation.ts";
-import { checkMayFound } from "../bootstrap/founder-check.ts";
 import type { BootstrapOptions } from "../bootstrap/ports.ts";
 import { checkRestart, requireAll } from "../bootstrap/protections.ts";
 import { survivorMark } from "../bootstrap/restoring-founder.ts";
@@ -64,8 +63,6 @@ export async function leaveLostStore(
     { instanceId: former.instanceId, voters },
     options,
   );
-  // A founder would fail for this only after its files have moved.
-  if (outcome === "stopped") checkMayFound(settings);
   const offersLog = outcome === "stopped" && end.index > 0;
   const path = setStoreAside(dataDir, storeId, {
     former,

@@ -4,7 +4,6 @@ import { type Ownership, takeOwnership } from "../storage/ownership.ts";
 import { ensurePrivate } from "../storage/private-directory.ts";
 import { watchDirectoriesAhead } from "./directories-ahead.ts";
 import { type Established, establish } from "./establish.ts";
-import { checkingFounder } from "./founder-check.ts";
 import type { BootstrapOptions } from "./ports.ts";
 import { type RealPortsOptions, realPorts } from "./real-ports.ts";
 
@@ -33,10 +32,7 @@ export async function bootstrap(
   ensurePrivate(settings.dataDir);
   const ownership = await takeOwnership(settings.dataDir);
   try {
-    const withPorts = {
-      ...options,
-      ports: checkingFounder(realPorts(settings, options), settings),
-    };
+    const withPorts = { ...options, ports: realPorts(settings, options) };
     await options.prepare?.(withPorts);
     const established = await establish(settings, withPorts);
     const directoriesAhead = watchDirectoriesAhead(settings.dataDir, established, options.log);

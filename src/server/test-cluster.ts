@@ -10,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadSettings } from "../settings/settings.ts";
 import { requestText } from "../system/http-client.ts";
+import { nodeVersionError } from "../system/node-version.ts";
 import type { RunningNode } from "./host.ts";
 import { startNode } from "./start-node.ts";
 
@@ -92,6 +93,9 @@ const portAttemptsMax = 10;
  * ```
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  const tooOld = nodeVersionError();
+  if (tooOld !== undefined) throw new Error(tooOld);
+
   const directory = await mkdtemp(join(options.parentFolder ?? tmpdir(), "keyhold-test-"));
   let node: RunningNode | undefined;
   let apiUrl = "";

@@ -16,7 +16,6 @@ import { runFanOut } from "./fleet/fan-out.ts";
 import { phaseNames, runFleet } from "./fleet/fleet.ts";
 import { runLearners } from "./learners.ts";
 import { runLoad } from "./load.ts";
-import { findNode, switchToNode } from "./node-version.ts";
 import { runPostgres } from "./postgres.ts";
 import { runReads } from "./reads.ts";
 import { runMemory } from "./recovery/memory.ts";
@@ -33,11 +32,9 @@ const count = (text: string): number => {
   return value;
 };
 
-const bench = new Command("bench")
-  .description("Measures Keyhold on this machine: three nodes and the load beside each other.")
-  .option("--node <version>", "the Node.js for nodes and load: 20, 22, 24, 26 or a path", findNode)
-  .configureHelp({ showGlobalOptions: true })
-  .hook("preAction", (command) => switchToNode(command.opts()["node"]));
+const bench = new Command("bench").description(
+  "Measures Keyhold on this machine: three nodes and the load beside each other.",
+);
 
 bench
   .command("clients")

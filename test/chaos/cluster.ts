@@ -17,7 +17,6 @@ import { nodeUri } from "../../src/security/tls/certificate-names.ts";
 import { cpuSecondsOf } from "../kit/cpu-time.ts";
 import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { nodeForTls } from "../programs.ts";
 import { SlowSystem } from "../src/system/slow-system.ts";
 import type { Recorder } from "./history.ts";
 import { buildMemorySampler, type MemorySampler } from "./memory-sampler.ts";
@@ -186,7 +185,12 @@ export class Cluster {
     const isUpgraded = this.#upgraded.has(name);
     const isMeasured = isUpgraded && name === survivor;
     const preload = isMeasured ? this.#sampler.nodeArguments : [];
-    const command = [nodeForTls(), ...preload, isUpgraded ? keyholdMain : releaseMain, "server"];
+    const command = [
+      process.execPath,
+      ...preload,
+      isUpgraded ? keyholdMain : releaseMain,
+      "server",
+    ];
     const log = this.#logs.get(name)?.descriptor;
     const env = {
       PATH: process.env["PATH"],

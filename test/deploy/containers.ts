@@ -18,7 +18,7 @@ import {
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { nodeForTls, program } from "../programs.ts";
+import { program } from "../programs.ts";
 
 export const containerPrograms = ["ip", "unshare", "nsenter", "setpriv", "chroot", "curl"];
 
@@ -180,7 +180,7 @@ export class Containers {
         target: `/keyhold/${name}`,
       })),
       // Some builds of Node.js load shared libraries from ../lib.
-      { source: dirname(dirname(nodeForTls())), target: "/node" },
+      { source: dirname(dirname(process.execPath)), target: "/node" },
       { source: join(this.directory, "keyhold"), target: "/opt/keyhold" },
       { source: join(this.directory, "dns"), target: "/run/dns" },
       ...mounts,

@@ -1,15 +1,15 @@
 /**
  * Builds deploy/Dockerfile with buildah, whose chroot isolation needs root but no container engine.
- * The base image is made here, from Debian and a Node.js that suits TLS, so nothing is pulled.
+ * The base image is made here, from Debian and this machine's Node.js, so nothing is pulled.
  */
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../kit/project-root.ts";
-import { debianSystem, lacks, nodeForTls, program } from "../programs.ts";
+import { debianSystem, lacks, program } from "../programs.ts";
 import { containerPrograms } from "./containers.ts";
 import { run } from "./install/project.ts";
 
-const base = "node:24-bookworm-slim";
+const base = "node:26-bookworm-slim";
 
 /** For `describe.skipIf`. Always false with CI=true. */
 export function lacksImageTools(): boolean {
@@ -37,7 +37,7 @@ export async function buildImage(directory: string) {
   const system = await call("from", "scratch");
   await call("copy", system, debianSystem, "/");
   // The whole installation, with npm and the libraries that this build of Node.js links to.
-  await call("copy", system, join(nodeForTls(), "../.."), "/usr/local");
+  await call("copy", system, join(process.execPath, "../.."), "/usr/local");
   const setup = "useradd --uid 1000 --create-home node";
   await call("config", "--env=PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", system);
   await call("run", "--isolation=chroot", system, "--", "sh", "-ec", setup);

@@ -30,7 +30,7 @@ const scope = join(root, "test/docs/example-scope.mjs");
 
 /** Removes the types, as tsx does for a reader. */
 export function toJavaScript(code: string): string {
-  return transformSync(code, { loader: "ts", format: "esm", target: "node20" }).code;
+  return transformSync(code, { loader: "ts", format: "esm", target: "node26" }).code;
 }
 
 /**

@@ -21,7 +21,7 @@ export function oneScript(path: string): string {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     packages: "external",
     logLevel: "warning",
   });

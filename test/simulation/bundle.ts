@@ -46,7 +46,7 @@ async function makeScript(script: string, replaced: Replaced): Promise<void> {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     packages: "external",
     plugins: [replace],
     logLevel: "silent",

@@ -46,7 +46,7 @@ export function defineConfig(command: Command): void {
     if (name === "check")
       subcommand.option(
         "--settings-only",
-        "skip the files that the settings name and the version of Node.js, to check another machine's settings",
+        "skip the files that the settings name, to check another machine's settings",
       );
     withNodeOptions(subcommand)
       .description(description)

@@ -6,7 +6,6 @@ import { reachabilityWarning } from "../../settings/address-warnings.ts";
 import { type OptionName, options } from "../../settings/options.ts";
 import type { SettingsError, SettingsSources } from "../../settings/settings.ts";
 import { loadSettings, type NodeSettings, readSettings } from "../../settings/settings.ts";
-import { tlsLeakOf } from "../../settings/tls-leak.ts";
 import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { environmentFrom } from "./environment-file.ts";
@@ -94,7 +93,7 @@ function loadWithoutFiles(sources: SettingsSources): Result<NodeSettings, Settin
   return loadSettings({ ...sources, readText });
 }
 
-/** Opens the node's files as a start does, and checks this version of Node.js. */
+/** Opens the node's files as a start does. */
 async function checkMachine(
   settings: NodeSettings,
 ): Promise<{ readonly errors: readonly Failure[]; readonly warnings: readonly string[] }> {
@@ -117,8 +116,7 @@ async function checkMachine(
     () => checkProviderFiles(settings, logger),
   ])
     await read().catch((error: unknown) => errors.push({ message: messageOf(error), exitCode: 2 }));
-  const leak = tlsLeakOf(settings);
-  return { errors: leak === undefined ? errors : [...errors, leak], warnings };
+  return { errors, warnings };
 }
 
 function planOf({ members, clusterName, join, discovery }: NodeSettings): string {

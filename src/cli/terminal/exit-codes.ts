@@ -7,7 +7,11 @@ import type { KeyholdErrorCode } from "../../../openapi/client/index.ts";
 export const exits = {
   ok: { code: 0, by: "both", meaning: "success" },
   failed: { code: 1, by: "both", meaning: "unexpected error; see the message on standard error" },
-  usage: { code: 2, by: "both", meaning: "invalid flag, argument, setting or input file" },
+  usage: {
+    code: 2,
+    by: "both",
+    meaning: "invalid flag, argument, setting or input file, or Node.js is too old",
+  },
   notFound: {
     code: 3,
     by: "client",

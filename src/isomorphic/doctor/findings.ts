@@ -45,7 +45,6 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const plaintext = members.filter(({ peerUrl }) => peerUrl.startsWith("http:"));
   const open = members.filter(({ own }) => own?.requiresAuthentication === false);
   const unencrypted = members.filter(({ own }) => own?.encryptsAtRest === false);
-  const leaking = members.filter(({ own }) => own?.tlsLeaksMemory === true);
   const requires = requirementsOf(view);
   const names = (some: readonly { readonly id: string }[]) => some.map(({ id }) => id).join(", ");
   const urls = members.map(({ apiUrl }) => apiUrl);
@@ -138,11 +137,6 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       unencrypted.length > 0 && requires.includes("encryption"),
       `encryption at rest is OFF on ${names(unencrypted)} but on for other members, so values are in clear text there, and such a leader writes no backups`,
       "replace each, one at a time, with a node that has KEYHOLD_ENCRYPTION_KEY_FILE and an empty data directory",
-    ),
-    ...warnIf(
-      leaking.length > 0,
-      `Node.js on ${names(leaking)} leaks memory for each TLS connection with a client certificate, even a rejected one`,
-      "restart each on Node.js 24.22 or a later 24.x, or on 26.10 or later",
     ),
     ...expiring.map(({ id, own }) => ({
       level: "warning" as const,

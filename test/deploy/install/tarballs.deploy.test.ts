@@ -57,10 +57,10 @@ beforeAll(async () => {
     "install",
     ...tarballs,
     "jest@30",
-    "vitest@4",
+    "vitest@5",
     "@openfeature/server-sdk@1",
     "typescript@5",
-    "@types/node@20",
+    "@types/node@26",
   );
 }, installTimeoutMs);
 afterAll(cleanUp);

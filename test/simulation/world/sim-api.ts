@@ -225,7 +225,6 @@ export class SimApi {
       noLeaderAdvice: () => undefined,
       certificateDaysLeft: () => null,
       hasPeerCertificate: false,
-      tlsLeaksMemory: false,
       onInternalError,
     });
     if (!this.isListening) app.beginClosing();

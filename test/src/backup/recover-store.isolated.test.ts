@@ -1,6 +1,6 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { lastVoters } from "../../../src/backup/recover-cluster.ts";
 import { leaveLostStore } from "../../../src/backup/recover-store.ts";
 import { ok } from "../../../src/base/result.ts";
@@ -97,26 +97,6 @@ test("the voters of a log are those of its last membership, also the outgoing on
   expect(
     [4, 5].map((lastIndex) => lastVoters({ base, lastIndex, entries: () => [{ payload }] })),
   ).toEqual([["a"], ["b", "c"]]);
-});
-
-test("a survivor that could not found a cluster on its Node.js fails before its files move", async () => {
-  const { directory, storeId } = await stoppedSurvivor("n3");
-  const before = readIdentity(directory);
-  const real = Object.getOwnPropertyDescriptor(process.versions, "node");
-  Object.defineProperty(process.versions, "node", { value: "22.0.0" });
-  onTestFinished(() => void Object.defineProperty(process.versions, "node", real));
-  const exposed = { peerCertFile: "n3.crt", peerHost: "0.0.0.0" };
-  const settings = {
-    ...config,
-    ...exposed,
-    nodeId: "n3",
-    dataDir: directory,
-    recoverStore: storeId,
-  };
-  await expect(leaveLostStore(settings, undefined, among(["n1", "n2"].map(empty)))).rejects.toThrow(
-    "leaks memory",
-  );
-  expect(readIdentity(directory)).toEqual(before);
 });
 
 /** The data directory of a node that has returned after the recovery, and has set its log aside. */

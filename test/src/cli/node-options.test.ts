@@ -1,4 +1,3 @@
-/** `make test-versions` runs this on each Node.js, whose defaults differ. */
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { withSemiSpaceLimit } from "../../../src/cli/dev/node-options.ts";

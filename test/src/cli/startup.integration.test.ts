@@ -11,11 +11,15 @@ import { expect, test } from "vitest";
 import { keyholdMain } from "../../kit/test-node.ts";
 
 /** Writes every module that is imported to the file in LOADED. */
-const hooks = `import { appendFileSync } from "node:fs";
-export function load(url, context, next) {
-  appendFileSync(process.env.LOADED, url + "\\n");
-  return next(url, context);
-}`;
+const hooks = `import { appendFileSync, writeFileSync } from "node:fs";
+import { registerHooks } from "node:module";
+registerHooks({
+  load(url, context, next) {
+    appendFileSync(process.env.LOADED, url + "\\n");
+    return next(url, context);
+  },
+});
+process.on("exit", () => writeFileSync(process.env.LOADED + "-of-node", process.moduleLoadList.join("\\n")));`;
 
 const bundle = `${pathToFileURL(dirname(keyholdMain)).href}/`;
 const modulesOf = JSON.parse(readFileSync(new URL("modules.json", bundle), "utf8")) as Readonly<
@@ -26,13 +30,8 @@ const modulesOf = JSON.parse(readFileSync(new URL("modules.json", bundle), "utf8
 function loadedBy(args: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), "keyhold-startup-"));
   try {
-    writeFileSync(join(directory, "hooks.mjs"), hooks);
     writeFileSync(join(directory, "loaded"), "");
-    const first = `import { register } from "node:module";
-import { writeFileSync } from "node:fs";
-register(${JSON.stringify(pathToFileURL(join(directory, "hooks.mjs")).href)});
-process.on("exit", () => writeFileSync(process.env.LOADED + "-of-node", process.moduleLoadList.join("\\n")));`;
-    const importing = ["--import", `data:text/javascript,${encodeURIComponent(first)}`];
+    const importing = ["--import", `data:text/javascript,${encodeURIComponent(hooks)}`];
     const env = { ...process.env, LOADED: join(directory, "loaded") };
     spawnSync(process.execPath, [...importing, keyholdMain, ...args], { env, stdio: "ignore" });
     const urls = readFileSync(join(directory, "loaded"), "utf8").trim().split("\n");
@@ -55,9 +54,9 @@ test.each([
   ["get", "k"],
   ["put", "k", "1"],
   ["lock", "ls"],
-])("%s loads one file with two small packages, and not Node's fetch", (...args) => {
+])("%s loads one bundle with two small packages, and not Node's fetch", (...args) => {
   const { files, packages, ofNode } = loadedBy([...args, ...unreachable]);
-  expect(files).toEqual(["keyhold.js"]);
+  expect(files).toEqual(["keyhold.js", "main.js"]);
   expect(packages).toEqual(["commander", "openapi-fetch"]);
   expect(ofNode.filter((name) => /undici|https|child_process/.test(name))).toEqual([]);
 });
@@ -91,4 +90,14 @@ test("a node loads no package that only the CLI or an unused feature needs", () 
   } finally {
     rmSync(directory, { recursive: true });
   }
+});
+
+test.each(["server", "--version"])("on a Node.js that is too old, %s only says so", (command) => {
+  const preload = "Object.defineProperty(process.versions,'node',{value:'26.9.0'})";
+  const args = ["--import", `data:text/javascript,${preload}`, keyholdMain, command];
+  expect(spawnSync(process.execPath, args, { encoding: "utf8", timeout: 30_000 })).toMatchObject({
+    status: 2,
+    stdout: "",
+    stderr: expect.stringMatching(/^keyhold: Node\.js 26\.9\.0 .* too old.* 26\.10 or later.*\n$/),
+  });
 });
