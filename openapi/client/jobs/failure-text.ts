@@ -19,6 +19,8 @@ function partsOf({ code, detail, cause }: JobError): readonly string[] {
   // With other codes, the cause is a failed request to the cluster, which `detail` describes.
   if (code !== "job_failed" && code !== "job_interrupted") return [detail];
   const parts = [detail];
+  // Without the frames, whose paths and line numbers may contain a short message by chance.
+  const messages = [maskedUrlsIn(detail)];
   // The loop also visits the errors that it adds, each once.
   const errors = new Set([cause]);
   for (const error of errors) {
@@ -30,8 +32,9 @@ function partsOf({ code, detail, cause }: JobError): readonly string[] {
       // A stack lacks a message that was set later, and in Firefox and Safari any message.
       const isNamed = error === cause || stack.includes(summary);
       parts.push(label + (isNamed ? stack : `${summary}\n${stack}`));
-    } else if (!parts.some((part) => maskedUrlsIn(part).includes(maskedUrlsIn(summary))))
+    } else if (!messages.some((message) => message.includes(maskedUrlsIn(summary))))
       parts.push(label + summary);
+    messages.push(maskedUrlsIn(summary));
     // Node.js reports a host with several addresses as an AggregateError without a message.
     for (const next of [inner, ...(Array.isArray(several) ? several : [])])
       if (next !== undefined && errors.size < errorsMax) errors.add(next);

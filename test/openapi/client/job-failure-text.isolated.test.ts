@@ -25,6 +25,11 @@ test.each([
   ["no cause", undefined, []],
   ["a cause of null", new Error("boom", { cause: null }), ["Error: boom"]],
   ["a cause that is no Error", new Error("boom", { cause: 42 }), ["Error: boom", "Caused by: 42"]],
+  [
+    "a cause that equals a line number",
+    { message: "boom", stack: "Error: boom\n    at f (a.js:42:1)", cause: 42 },
+    ["Error: boom", "Caused by: 42"],
+  ],
   ["a cycle", circular, ["Error: boom", "Caused by: Error: inner"]],
   [
     "an AggregateError",
