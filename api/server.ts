@@ -12,7 +12,7 @@ import {
   listen,
   paceAccepts,
 } from "./http/listen.ts";
-import type { AppResponse } from "./http/native-classes.ts";
+import { type AppResponse, shouldUpgrade } from "./http/native-classes.ts";
 import { ConnectionLimiter } from "./limits/connection-limiter.ts";
 import { createMetrics, type Metrics } from "./metrics/registry.ts";
 import { addJobMetrics } from "./operations/job-health.ts";
@@ -126,9 +126,9 @@ function createHttpServer(
   const server = createServer(
     {
       ...classes,
-      // A request without a body skips the stream's events. Node.js 20 and its types lack this
-      // option.
-      ...{ optimizeEmptyRequests: true },
+      // A request without a body skips the stream's events.
+      optimizeEmptyRequests: true,
+      shouldUpgradeCallback: shouldUpgrade,
       maxHeaderSize: limits.headerBytesMax,
       headersTimeout: limits.headersTimeoutMs,
       requestTimeout: limits.bodyTimeoutMs,

@@ -22,6 +22,15 @@ export function isForSocket({ url = "" }: IncomingMessage): boolean {
   return path === socketPath || path === `${socketPath}/`;
 }
 
+/**
+ * Whether node:http takes the connection away from the HTTP parser. `Upgrade` is only an offer
+ * (RFC 9110, section 7.8), and Java's HttpClient and `curl --http2` make it on ordinary requests,
+ * so every other offer is served as HTTP/1.1.
+ */
+export function shouldUpgrade(request: IncomingMessage): boolean {
+  return request.headers.upgrade?.toLowerCase() === "websocket" && isForSocket(request);
+}
+
 /** A response, with the per-request state that the responder needs. */
 export type AppResponse = ServerResponse & {
   /** Monotonic time at which the request headers arrived. */
@@ -44,26 +53,6 @@ export function createNativeClasses(app: Express, clock: ApiPorts["clock"]): Nat
   class KeyholdRequest extends IncomingMessage {
     requestId: string | undefined = undefined;
     allowedOrigin: string | undefined = undefined;
-    /** Set by the constructor of IncomingMessage, before the fields of this class exist. */
-    declare offersUpgrade: boolean | null;
-
-    /**
-     * node:http takes a connection away from the HTTP parser if this is true. `Upgrade` is only an
-     * offer (RFC 9110, section 7.8), and Java's HttpClient and `curl --http2` make it on ordinary
-     * requests, so every other offer is served as HTTP/1.1. Node.js 20 has no
-     * `shouldUpgradeCallback` for this.
-     */
-    get upgrade(): boolean {
-      if (this.offersUpgrade !== true) return false;
-      return (
-        this.method === "CONNECT" ||
-        (this.headers.upgrade?.toLowerCase() === "websocket" && isForSocket(this))
-      );
-    }
-
-    set upgrade(isOffered: boolean | null) {
-      this.offersUpgrade = isOffered;
-    }
   }
   class KeyholdResponse<
     Received extends IncomingMessage = IncomingMessage,

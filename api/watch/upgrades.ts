@@ -32,7 +32,7 @@ export type UpgradeOptions = {
 };
 
 /**
- * Handles the upgrades of `server`. Its request class (native-classes.ts) declines all but
+ * Handles the upgrades of `server`. Its `shouldUpgrade` (native-classes.ts) declines all but
  * WebSockets for Socket.IO.
  */
 export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
