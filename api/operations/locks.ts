@@ -1,6 +1,5 @@
 // The lock operations that REST routes, batches and Socket.IO messages share.
 import { assert, at } from "../../src/base/assert.ts";
-import { extended } from "../../src/base/objects.ts";
 import { err, ok, type Result } from "../../src/base/result.ts";
 import {
   type CommandResults,
@@ -42,7 +41,7 @@ export async function acquire(
   if (!command.ok) return command;
   // After a 202, the client continues to wait by retrying the request, so the request needs an id.
   const requestId = write.requestId ?? context.ports.newId();
-  const options = extended(write, { requestId, holdMs, signal });
+  const options = { ...write, requestId, holdMs, signal };
   const acquired = await context.service.acquire(command.value, options);
   return acquired.ok
     ? acquiredJson(request, acquired.value, requestId, context)

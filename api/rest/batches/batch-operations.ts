@@ -4,7 +4,6 @@
 import { socketOperations } from "../../../openapi/generated/operations.ts";
 import { problems } from "../../../openapi/generated/problems.ts";
 import { unreachable } from "../../../src/base/assert.ts";
-import { extended } from "../../../src/base/objects.ts";
 import { err, type Result } from "../../../src/base/result.ts";
 import {
   isRule,
@@ -155,13 +154,13 @@ function dispatch(
     case "addConfig": {
       const { guard: _, ...request } = operation;
       return add(
-        extended(request, conditionsOf(operation)),
+        { ...request, ...conditionsOf(operation) },
         namedWriteOptionsOf(operation, call),
         context,
       );
     }
     case "runTransaction": {
-      const write = extended(namedWriteOptionsOf(operation, call), { origin: call.origin() });
+      const write = { ...namedWriteOptionsOf(operation, call), origin: call.origin() };
       const deadline = { leftMs: timeLeft(timeoutMs, context) };
       return transact(operation, { write, deadline }, context).then(
         (done): RouteResult<"runTransaction"> => (done.ok ? json(done.value) : done),
@@ -198,9 +197,7 @@ function dispatch(
     case "keepAliveLease":
       return renew(operation.leaseId, namedWriteOptionsOf({}, call), context);
     case "revokeLease": {
-      const options = extended(namedWriteOptionsOf(operation, call), {
-        origin: call.origin(),
-      });
+      const options = { ...namedWriteOptionsOf(operation, call), origin: call.origin() };
       return revoke(operation.leaseId, options, context);
     }
     default:

@@ -1,5 +1,4 @@
 import { at } from "../../../src/base/assert.ts";
-import { extended } from "../../../src/base/objects.ts";
 import { ok } from "../../../src/base/result.ts";
 import type { LeaseView, WriteOptions } from "../../../src/service/service.ts";
 import { leaseShape } from "../../../src/wire/shapes.ts";
@@ -41,7 +40,7 @@ export function bindLeaseRoutes(router: Router, context: Context): void {
   router.bind("revokeLease", (exchange) =>
     revoke(
       exchange.path.id,
-      extended(writeOptionsOf(exchange), { origin: originOf(exchange.request, context) }),
+      { ...writeOptionsOf(exchange), origin: originOf(exchange.request, context) },
       context,
     ),
   );

@@ -1,5 +1,4 @@
 import { assert } from "../../base/assert.ts";
-import { extended } from "../../base/objects.ts";
 import { type ClusterTimeMs, toClusterTimeMs } from "../../raft/types.ts";
 import { addChange, type Draft, type Transaction } from "../state/draft.ts";
 import { leaseDeadlineKey, leaseKey } from "../state/keys.ts";
@@ -58,7 +57,7 @@ export function renewLease(
   if (deadlineMs === lease.deadlineMs) return lease.ttlMs;
   draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));
   putDeadline(draft, leaseDeadlineKey(deadlineMs, leaseId));
-  const record = counted(draft.tables, extended(lease, { deadlineMs }));
+  const record = counted(draft.tables, { ...lease, deadlineMs });
   draft.tables.replace("leases", leaseKey(leaseId), { record, growth: 0 });
   draft.work += 3;
   return lease.ttlMs;

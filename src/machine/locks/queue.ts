@@ -1,7 +1,6 @@
 // Lock queues are FIFO, in ticket order. Finding the head costs one range read, however long the
 // queue is. Expired waiters are skipped only once.
 
-import { extended } from "../../base/objects.ts";
 import { ok } from "../../base/result.ts";
 import { isStillGranted } from "../identity/ended-access.ts";
 import { stillWaits } from "../leases/due.ts";
@@ -144,7 +143,7 @@ function headOf(draft: Draft, name: string, start: Ticket): WaiterRecord | undef
   for (let limit = 1; ; limit = waitersPerRead) {
     let last: string | undefined;
     let count = 0;
-    for (const [key, record] of [...tables.range("waiters", extended(range, { limit }))]) {
+    for (const [key, record] of [...tables.range("waiters", { ...range, limit })]) {
       if (isLive(record)) return record;
       last = key;
       count += 1;

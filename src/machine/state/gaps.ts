@@ -9,7 +9,6 @@
  * - Every gap ends at an existing row or at the end of the table, so a read of n rows meets at most
  *   n + 1 gaps. Keeping that true costs a deletion at most one seek.
  */
-import { extended } from "../../base/objects.ts";
 import { keyAfter } from "./keys.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { compareKeys, type KeyRange } from "./tables.ts";
@@ -61,7 +60,7 @@ export class Gaps {
   partsOf(range: KeyRange): readonly KeyRange[] {
     if (this.#gaps.size === 0) return [range];
     const { from = "", below, limit = Number.POSITIVE_INFINITY, reverse = false } = range;
-    const gaps = this.#gaps.range(extended(range, { limit: limit + 1 })).map(([, gap]) => gap);
+    const gaps = this.#gaps.range({ ...range, limit: limit + 1 }).map(([, gap]) => gap);
     if (reverse) gaps.reverse();
     const isCutShort = gaps.length > limit;
     const first = isCutShort && reverse ? gaps.shift() : this.#lastBelow(from);
@@ -71,11 +70,11 @@ export class Gaps {
     let start = first !== undefined && endsAfter(first, from) ? first.below : from;
     for (const gap of gaps) {
       if (start !== undefined && compareKeys(start, gap.from) < 0)
-        parts.push(extended(range, gapOf(start, gap.from)));
+        parts.push({ ...range, ...gapOf(start, gap.from) });
       start = gap.below;
     }
     if (start !== undefined && (end === undefined || compareKeys(start, end) < 0))
-      parts.push(extended(range, gapOf(start, end)));
+      parts.push({ ...range, ...gapOf(start, end) });
     return reverse ? parts.reverse() : parts;
   }
 

@@ -4,7 +4,6 @@
  * LMDB, and the tests in memory.
  */
 
-import { extended } from "../../base/objects.ts";
 import type { Chunk } from "../../bytes/chunks.ts";
 import type { Membership } from "../../raft/types.ts";
 import type { AuditRecord } from "../audit.ts";
@@ -129,7 +128,7 @@ export function seekKey(
   table: TableName,
   range: KeyRange,
 ): string | undefined {
-  const [row] = tables.range(table, extended(range, { limit: 1, isKeysOnly: true }));
+  const [row] = tables.range(table, { ...range, limit: 1, isKeysOnly: true });
   return row?.[0];
 }
 

@@ -4,7 +4,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 const seeksReadDeletedRows: Edit = {
   file: "src/machine/state/staged-tables.ts",
   find: "return parts.length === 1 &&",
-  replace: `for (const [key] of this.#base.range(table, extended(range, { limit: 2000 })))
+  replace: `for (const [key] of this.#base.range(table, { ...range, limit: 2000 }))
       if (this.get(table, key) !== undefined) break;
     return parts.length === 1 &&`,
 };
