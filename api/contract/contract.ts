@@ -294,18 +294,16 @@ function absolute(schema: unknown): unknown {
   );
 }
 
-const loneSurrogate = /\p{Surrogate}/u;
-
 /** Whether any string or property name in parsed JSON contains an unpaired surrogate. */
 export function hasLoneSurrogate(value: unknown): boolean {
   const left: unknown[] = [value];
   while (left.length > 0) {
     const next = left.pop();
     if (typeof next === "string") {
-      if (loneSurrogate.test(next)) return true;
+      if (!next.isWellFormed()) return true;
     } else if (typeof next === "object" && next !== null && !ArrayBuffer.isView(next)) {
       for (const [name, inner] of Object.entries(next)) {
-        if (loneSurrogate.test(name)) return true;
+        if (!name.isWellFormed()) return true;
         left.push(inner);
       }
     }

@@ -83,7 +83,7 @@ function checkDepth(bytes: Buffer, depthMax: number): Problem | null {
 function parserExcerptOf(cause: unknown): string {
   // V8 quotes the text that it could not parse, and the quote may split a surrogate pair.
   const message = cause instanceof Error ? cause.message.slice(0, 200) : "";
-  return message.replaceAll(/\p{Surrogate}/gu, "\ufffd");
+  return message.toWellFormed();
 }
 
 const [quote, backslash, openBracket, closeBracket, openBrace, closeBrace] = [

@@ -1,5 +1,5 @@
 // Credentials from the variables that all AWS tools share. The AWS SDK's providers are not used:
-// they add 15 MB to an installation, and their releases from 2027 on need Node.js 22.
+// they add 15 MB to an installation.
 
 import { messageOf } from "../base/assert.ts";
 import {

@@ -43,9 +43,9 @@ export const buffers = new BufferPool();
 
 /**
  * Frees a buffer that Node.js allocated, without waiting for a garbage collection. Nothing may use
- * it afterwards. Does nothing if `bytes` is a view of a larger buffer, or on Node.js 20.
+ * it afterwards. Does nothing if `bytes` is a view of a larger buffer.
  */
 export function free(bytes: Uint8Array): void {
-  const memory: ArrayBufferLike & { transfer?(bytes: number): unknown } = bytes.buffer;
-  if (bytes.byteLength === memory.byteLength) memory.transfer?.(0);
+  const memory = bytes.buffer as ArrayBuffer;
+  if (bytes.byteLength === memory.byteLength) memory.transfer(0);
 }

@@ -9,8 +9,7 @@ export const reservedFiles = 512;
 /** Undefined where the system does not report a limit, as on Windows. */
 export function openFilesMax(): number | undefined {
   const { report } = process;
-  // Otherwise the report resolves the name of every peer. The type has this field from Node.js 22
-  // on.
+  // Otherwise the report resolves the name of every peer. @types/node lacks this field.
   Object.assign(report, { excludeNetwork: true });
   const limits: unknown = (report.getReport() as { readonly userLimits?: unknown }).userLimits;
   if (typeof limits !== "object" || limits === null || !("open_files" in limits)) return undefined;

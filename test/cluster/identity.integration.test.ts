@@ -17,9 +17,7 @@ import { call, RotatingCaller } from "./rest.ts";
 
 const endMsMax = 20_000;
 
-/**
- * Uses `cp -a` like an operator. `cpSync` in Node.js 24 loosens permissions, which nodes reject.
- */
+/** Uses `cp -a` like an operator. */
 const copyDataDir = (from: string, to: string) => execFileSync("cp", ["-a", from, to]);
 
 async function put(nodes: readonly TestNode[], key: string): Promise<void> {

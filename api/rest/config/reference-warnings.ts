@@ -93,8 +93,6 @@ function targetsOf({ value, contentType }: Value): readonly string[] {
 }
 
 function named(keys: readonly string[]): string {
-  const shown = keys
-    .slice(0, namedMax)
-    .map((key) => key.slice(0, nameBytesMax).replace(/\p{Surrogate}/gu, "\ufffd"));
+  const shown = keys.slice(0, namedMax).map((key) => key.slice(0, nameBytesMax).toWellFormed());
   return shown.join(", ") + (keys.length > namedMax ? ` and ${keys.length - namedMax} more` : "");
 }

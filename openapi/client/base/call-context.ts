@@ -21,8 +21,6 @@ export class CallContext<Value> {
       return await (storage === undefined ? work() : storage.run([...this.current, value], work));
     } finally {
       this.#running.delete(value);
-      // Before Node.js 24, a storage that is in use slows down every promise of the process.
-      if (this.#running.size === 0) storage?.disable();
     }
   }
 }

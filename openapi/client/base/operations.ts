@@ -3,8 +3,8 @@
  * of those functions awaits that wait.
  *
  * The engine's async stack trace lists the functions that await the current one, and costs nothing
- * until it is read. AsyncLocalStorage would slow down every promise before Node.js 24. It also tells
- * only where a call was made, so a job's `void client.shutdown().then(exit)` would exit too early.
+ * until it is read. AsyncLocalStorage tells only where a call was made, so a job's
+ * `void client.shutdown().then(exit)` would exit too early.
  *
  * A trace ends at a callback, and at a promise that has two handlers. The wait then lasts as it does
  * for any other caller. So between a user's function and `add`, give each promise only one handler.

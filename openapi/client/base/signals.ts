@@ -91,7 +91,7 @@ export function pause(
 
 /**
  * Returns a controller that aborts with any of `signals`. Call `unlink` when done, because the
- * signals may live as long as the program. `AbortSignal.any` leaks on such signals in Node.js 20.
+ * signals may live as long as the program. `AbortSignal.any` lets go only at a garbage collection.
  */
 export function linkedController(signals: readonly (AbortSignal | undefined)[]): {
   readonly controller: AbortController;

@@ -1,7 +1,7 @@
 /**
- * The `NODE_OPTIONS` of a node. V8 sizes the young generation by the machine's memory, up to 64 MiB
- * for each semi-space on Node.js 24, so a node starts with a limit. The limit comes first, because
- * Node.js uses the last value of an option, and the operator's own must win.
+ * The `NODE_OPTIONS` of a node. V8 sizes the young generation by the machine's memory, so a node
+ * starts with a limit. The limit comes first, because Node.js uses the last value of an option, and
+ * the operator's own must win.
  *
  * The Dockerfile, the systemd unit and the Helm chart in `deploy/` pass the same limit.
  */

@@ -12,7 +12,7 @@ export function textOf(value: unknown): string | undefined {
 
 /** UTF-8 cannot encode a lone surrogate, which a JSON string may have. */
 export function isUnicode(text: string): boolean {
-  return !/\p{Surrogate}/u.test(text);
+  return text.isWellFormed();
 }
 
 /** A map has bytes in it if a binary key of another layer was merged into it. */

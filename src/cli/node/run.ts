@@ -33,10 +33,7 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
   const { startNode } = await import("../../server/start-node.ts");
   let node: RunningNode;
   // A node may be retired while it is still starting.
-  let retire: (retirement: NodeRetired) => void = () => undefined;
-  const retired = new Promise<NodeRetired>((resolve) => {
-    retire = resolve;
-  });
+  const { promise: retired, resolve: retire } = Promise.withResolvers<NodeRetired>();
   try {
     const onFatal = fatal("the node stopped after a fatal error");
     const host = {

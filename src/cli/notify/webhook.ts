@@ -49,7 +49,7 @@ export function unusedProxyWarning(url: URL, env: Environment): string | undefin
   const name = url.protocol === "https:" ? "HTTPS_PROXY" : "HTTP_PROXY";
   const isSet = Boolean(env[name] || env[name.toLowerCase()]);
   if (!isSet || isLoopback(url) || proxyVariablesFor(url.href) !== undefined) return undefined;
-  return `Warning: ${name} is not used. That needs NODE_USE_ENV_PROXY=1, and Node.js 22.21 or 24.5, or later.`;
+  return `Warning: ${name} is not used. That needs NODE_USE_ENV_PROXY=1.`;
 }
 
 function readVariable(env: Environment, name: string): Result<string, string> {

@@ -4,16 +4,10 @@
  * accepted. A rejected client gets its response without its request being read.
  */
 
-import { constants, type X509Certificate } from "node:crypto";
+import { constants } from "node:crypto";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import {
-  createServer,
-  type SecureVersion,
-  type TLSSocket,
-  type TlsOptions,
-  type Server as TlsServer,
-} from "node:tls";
+import { createServer, type SecureVersion, type TLSSocket, type TlsOptions } from "node:tls";
 import { processScheduler } from "../../flow/net/read-throttle.ts";
 import type { UnauthenticatedConnections } from "../../flow/net/unauthenticated-connections.ts";
 import { TimeLimit } from "../../system/time-limit.ts";
@@ -90,12 +84,11 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
     for (const socket of inHandshake) socket.destroy();
     closeAffected([...certified], isUnaffected);
   });
-  const certificateOf = readCertificatesFirst(handshakes, options);
   handshakes.on("secureConnection", (socket) => {
     arriving.get(remoteOf(socket))?.();
     // Renegotiation would let a TLS 1.2 client change its certificate.
     socket.disableRenegotiation();
-    const verdict = verifyClient(socket, certificateOf, options);
+    const verdict = verifyClient(socket, options);
     if (typeof verdict === "string") {
       socket.on("error", ignore);
       options.onWrongCertificate(socket, verdict);
@@ -167,36 +160,6 @@ export function terminateTls(server: Server, options: TlsPortOptions): void {
   });
 }
 
-type CertificateOf = (socket: TLSSocket) => X509Certificate | undefined;
-
-/**
- * Only the first read of a client's certificate has the chain that was sent with it, and Node.js
- * 24.21 makes that read itself before `secureConnection` (nodejs/node#65579). `keylog` is the one
- * event that gives the socket earlier in every handshake. Its key material is ignored.
- */
-function readCertificatesFirst(
-  handshakes: TlsServer,
-  { certificates, credentials, peerCredentials }: TlsPortOptions,
-): CertificateOf {
-  const first = new WeakMap<TLSSocket, X509Certificate | undefined>();
-  // Only `clusterChainCheck` needs the chain.
-  if (certificates !== "unasked" && credentials !== peerCredentials)
-    handshakes.on("keylog", (_, socket) => {
-      if (first.has(socket)) return;
-      first.set(socket, undefined);
-      socket.prependOnceListener("secure", () =>
-        first.set(socket, socket.getPeerX509Certificate()),
-      );
-    });
-  // Before Node.js 24.22, a read leaks the issuers in the client's chain. `getPeerCertificate` does
-  // not, but it converts every field, and a malformed one can crash the process.
-  return (socket) => {
-    const certificate = first.get(socket) ?? socket.getPeerX509Certificate();
-    first.delete(socket);
-    return certificate;
-  };
-}
-
 function afterNextPoll(run: () => void): void {
   setImmediate(() => setImmediate(run));
 }
@@ -243,11 +206,11 @@ function tlsOptions(
  */
 function verifyClient(
   socket: TLSSocket,
-  certificateOf: CertificateOf,
   { certificates, credentials, peerCredentials, refuse }: TlsPortOptions,
 ): VerifiedCaller | null | string {
   if (certificates === "unasked") return null;
-  const certificate = certificateOf(socket);
+  // `getPeerCertificate` converts every field, and a malformed one can crash the process.
+  const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined)
     return certificates === "required" ? "the client presented no certificate" : null;
   if (!socket.authorized)

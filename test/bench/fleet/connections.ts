@@ -79,15 +79,8 @@ export function spreadConnections(tally: Tally): () => number {
  */
 export function lightenTls(): void {
   const { connect } = tls;
-  const secureContext = tls.createSecureContext({ ca: [], ecdhCurve: keyExchangeGroups() });
+  // The group that a node picks comes first, and only it gets a key share. The default list can add
+  // one for P-384, which doubles the client's CPU time.
+  const secureContext = tls.createSecureContext({ ca: [], ecdhCurve: "X25519MLKEM768:X25519" });
   tls.connect = (options) => connect({ ...options, secureContext, rejectUnauthorized: false });
-}
-
-/**
- * Starts with the group that a node picks from this Node.js's default list. Only the first group
- * gets a key share. Node.js 24 would add one for P-384, which doubles the client's CPU time.
- */
-function keyExchangeGroups(): string {
-  const [major = 0, minor = 0] = process.versions.openssl.split(".").map(Number);
-  return major > 3 || (major === 3 && minor >= 5) ? "X25519MLKEM768:X25519" : "X25519";
 }

@@ -37,24 +37,20 @@ test("a loopback endpoint bypasses the proxy", async () => {
   expect(proxyAgentFor("http://127.0.0.1.invalid:7001")).toBeDefined();
 });
 
-// Node.js 20 has no proxy support.
-test.runIf(process.allowedNodeEnvironmentFlags.has("--use-env-proxy"))(
-  "calls and watches go through Node's proxy",
-  async () => {
-    const proxy = http.createServer((request, response) =>
-      response.end(JSON.stringify({ nodeId: request.url })),
-    );
-    await once(proxy.listen(0, "127.0.0.1"), "listening");
-    useProxy(`http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
-    const client = createClient("http://keyhold.invalid:7001");
-    expect(await client.cluster.status()).toMatchObject({
-      value: { nodeId: "http://keyhold.invalid:7001/v1/cluster" },
-    });
-    client.config.live("a/");
-    const [request, socket] = await once(proxy, "upgrade");
-    client.close();
-    socket.destroy();
-    proxy.close().closeAllConnections();
-    expect(request.url).toMatch(/^http:\/\/keyhold.invalid:7001\/v1\/socket.io\//);
-  },
-);
+test("calls and watches go through Node's proxy", async () => {
+  const proxy = http.createServer((request, response) =>
+    response.end(JSON.stringify({ nodeId: request.url })),
+  );
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  useProxy(`http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  const client = createClient("http://keyhold.invalid:7001");
+  expect(await client.cluster.status()).toMatchObject({
+    value: { nodeId: "http://keyhold.invalid:7001/v1/cluster" },
+  });
+  client.config.live("a/");
+  const [request, socket] = await once(proxy, "upgrade");
+  client.close();
+  socket.destroy();
+  proxy.close().closeAllConnections();
+  expect(request.url).toMatch(/^http:\/\/keyhold.invalid:7001\/v1\/socket.io\//);
+});
