@@ -55,7 +55,7 @@ test: document ## Run the checks and the quick tests (needs only Node.js)
 	@$(vitest) $(quick)
 
 demo: build ## Start a temporary cluster with sample data for the console
-	@exec node --import tsx test/demo/main.ts --nodes $(NODES) --base-port $(BASE_PORT)
+	@exec node test/demo/main.ts --nodes $(NODES) --base-port $(BASE_PORT)
 
 # The script skips whatever is up to date.
 build: document ## Compile the server, the console and the SDK
@@ -76,7 +76,7 @@ test-integration: build ## Test real processes and other programs (make packages
 	@$(vitest) --project integration
 
 test-deploy: build ## Test installs, the chart and upgrades (SIZE=full)
-	@node --import tsx test/upgrade/build-release.ts
+	@node test/upgrade/build-release.ts
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.
@@ -88,14 +88,14 @@ test-shuffled: build-programs ## Run the quick tests in a random order, with a n
 	@SHUFFLE=1 SEED=$$(($(FROM) % 100000)) $(vitest) $(quick)
 
 test-load: build ## Run *.long.test.ts, and test-deploy at its full size
-	@node --import tsx test/upgrade/build-release.ts
+	@node test/upgrade/build-release.ts
 	@SIZE=full $(vitest) --project deploy --project long
 
 test-power: build-tools ## Cut the power of ext4 and xfs (Linux, as root; CUTS=)
 	@.ci/power-cuts $(CUTS)
 
 test-mutants: document ## Check that the simulator catches each mutant (MUTANTS=)
-	@node --import tsx test/simulation/mutants/main.ts $(if $(MUTANTS),--only $(MUTANTS))
+	@node test/simulation/mutants/main.ts $(if $(MUTANTS),--only $(MUTANTS))
 
 test-soak: ## Simulate fresh seeds for two minutes
 	@$(MAKE) soak MINUTES=2
@@ -105,10 +105,10 @@ covered = $$(git ls-files 'test/*.test.ts' | grep -vE '\.(integration|deploy|lon
   test/openapi/{postgres,redis}/*.integration.test.ts
 coverage: build $(tools) ## Show the code that no test runs, in dist/coverage (TESTS=)
 	@$(vitest) --coverage $(or $(TESTS),$(covered))
-	@node --import tsx test/tools/untaken.ts
+	@node test/tools/untaken.ts
 
 mutate: build $(tools) ## List the mutants that tests miss (FILES=, SINCE=, SAMPLE=)
-	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" node --import tsx test/tools/mutate.ts $(FILES) \
+	@NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" node test/tools/mutate.ts $(FILES) \
 	  --since="$(SINCE)" --sample="$(SAMPLE)" --seed="$(SEED)" --only="$(MUTANTS)" --tests="$(TESTS)" --workers="$(WORKERS)" \
 	  --budget="$(BUDGET)"
 
@@ -126,21 +126,21 @@ types: document
 	@$(tsc) -p api/ui
 
 contract: document
-	@$(bin)/tsx openapi/generate.ts --check
-	@$(bin)/tsx docs/generator/generate.ts --check
+	@node openapi/generate.ts --check
+	@node docs/generator/generate.ts --check
 	@diff -rq deploy/monitoring deploy/helm/keyhold/files
 	@$(bin)/redocly lint --config openapi/redocly.yaml openapi/keyhold.yaml
 
 lint: document
 	@$(bin)/biome ci --colors=off .
-	@node --import tsx test/lint/module-cycles.ts
+	@node test/lint/module-cycles.ts
 
 unused: document
 	@$(bin)/knip --treat-config-hints-as-errors
 	@$(bin)/knip --production
 
 sbom: $(installed) ## Write a CycloneDX SBOM to dist/sbom.cdx.json
-	@mkdir -p dist && node --import tsx deploy/sbom.ts > dist/sbom.cdx.json
+	@mkdir -p dist && node deploy/sbom.ts > dist/sbom.cdx.json
 
 signatures: $(installed) ## Verify the registry signatures of the installed packages
 	@.ci/signatures
@@ -154,8 +154,8 @@ release: | node ## Build and test dist/artifacts (publishes nothing)
 
 generate: $(installed) ## Update openapi/generated, docs/reference and chart files
 	@node deploy/build.mjs document
-	@$(bin)/tsx openapi/generate.ts
-	@$(bin)/tsx docs/generator/generate.ts
+	@node openapi/generate.ts
+	@node docs/generator/generate.ts
 	@cp deploy/monitoring/* deploy/helm/keyhold/files/
 
 # What `make test` builds. The references would take two thirds of the time.
@@ -169,20 +169,20 @@ bench: build-tools ## Benchmark a local cluster (BENCH="load --help")
 	@node dist/test/bench/main.js $(BENCH)
 
 simulate: document ## Replay one simulator seed (SEED=, VIRTUAL_SECONDS=)
-	@node --import tsx test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
+	@node test/simulation/main.ts --seed $(SEED) --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --shrink
 
 soak: document ## Simulate fresh seeds, and save failures (MINUTES=, FROM=)
-	@node --import tsx test/simulation/main.ts --minutes $(MINUTES) --from $(FROM) --workers $$(nproc) \
+	@node test/simulation/main.ts --minutes $(MINUTES) --from $(FROM) --workers $$(nproc) \
 	  --virtual-seconds $(VIRTUAL_SECONDS) $(MODE) --twice-every 20 --shrink
 
 chaos: build-tools ## Inject faults into real nodes (as root; MINUTES=, SEED=)
 	@exec node dist/test/chaos/main.js --minutes $(MINUTES) $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 
 access: $(installed) ## Check authorization with random roles (PAIRS=, SEED=)
-	@node --import tsx test/src/machine/access/main.ts $(PAIRS) $(SEED)
+	@node test/src/machine/access/main.ts $(PAIRS) $(SEED)
 
 fuzz: document ## Fuzz the peer protocol (FRAMES=, MINUTES=, SEED=)
-	@node --import tsx test/chaos/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
+	@node test/chaos/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)
 
 clean: ## Remove builds and packages, but keep the data in .keyhold
 	rm -rf dist openapi/generated/document.ts node_modules openapi/dist test/tools/node_modules

@@ -97,7 +97,7 @@ const parts = {
     inputs: ["api/ui", "src/base", "src/isomorphic", "src/machine"],
     outputs: ["dist/ui"],
     async build() {
-      await node("--import tsx api/ui/build.ts dist/ui");
+      await node("api/ui/build.ts dist/ui");
       compressPages("dist/ui");
     },
   },
@@ -111,7 +111,7 @@ const parts = {
     ],
     outputs: ["dist/references"],
     async build() {
-      await node("--import tsx api/ui/references/build.ts dist/references");
+      await node("api/ui/references/build.ts dist/references");
       compressPages("dist/references");
     },
   },

@@ -1,7 +1,7 @@
 /**
  * Three workers in one process share a counter, guarded by one lock, while a watch prints every
  * change. Start a cluster with `make run`, then:
- *   npx tsx openapi/example.ts URL...
+ *   node openapi/example.ts URL...
  */
 import {
   createClient,

@@ -142,7 +142,7 @@ async function main(): Promise<void> {
     const stale = await findStale();
     if (stale.length === 0) return;
     process.stderr.write(
-      `stale: ${stale.map((name) => `openapi/generated/${name}`).join(", ")}; run npx tsx openapi/generate.ts\n`,
+      `stale: ${stale.map((name) => `openapi/generated/${name}`).join(", ")}; run node openapi/generate.ts\n`,
     );
     process.exitCode = 1;
     return;

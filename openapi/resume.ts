@@ -1,7 +1,7 @@
 /**
  * Resumes a watch on another node from a saved revision, without the SDK. Start a cluster with
  * `make run`, then:
- *   npx tsx openapi/resume.ts [URL of one node] [URL of another]
+ *   node openapi/resume.ts [URL of one node] [URL of another]
  */
 import { io } from "socket.io-client";
 import type {

@@ -3,7 +3,7 @@
  * the cluster is unreachable.
  *
  * Start a cluster with `make run`, then:
- *   npx tsx openapi/examples/config-reload.ts CACHE-FILE [URL...]
+ *   node openapi/examples/config-reload.ts CACHE-FILE [URL...]
  *   keyhold put pool/size 20
  */
 import { z } from "zod";

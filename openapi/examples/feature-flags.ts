@@ -3,7 +3,7 @@
  * instance.
  *
  * Start a cluster with `make run`, then:
- *   npx tsx openapi/examples/feature-flags.ts [URL...]
+ *   node openapi/examples/feature-flags.ts [URL...]
  *   keyhold put flags/banner '"Closed on Monday"'
  */
 import type { AddressInfo } from "node:net";

@@ -3,7 +3,7 @@
  * compare-and-set marks the job as done, so only one worker can complete it.
  *
  * Start a cluster with `make run`, then run this in several terminals:
- *   npx tsx openapi/examples/job-worker.ts NAME [URL...]
+ *   node openapi/examples/job-worker.ts NAME [URL...]
  */
 import { createClient, KeyholdError, pagesOf, unwrap } from "../client/index.ts";
 

@@ -4,7 +4,7 @@
  * When the first process resumes its write, Redis rejects the stale token.
  *
  * Start a cluster with `make run` and a redis-server, then:
- *   npx tsx openapi/examples/paused-holder.ts [REDIS-URL or SOCKET] [URL...]
+ *   node openapi/examples/paused-holder.ts [REDIS-URL or SOCKET] [URL...]
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";

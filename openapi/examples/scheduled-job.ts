@@ -3,7 +3,7 @@
  * in one of them. If that replica dies, another one runs the tick again.
  *
  * Start a cluster with `make run`, then run this in several terminals:
- *   npx tsx openapi/examples/scheduled-job.ts NAME [URL...]
+ *   node openapi/examples/scheduled-job.ts NAME [URL...]
  *   keyhold job show reports/summary
  */
 import { setTimeout as delay } from "node:timers/promises";

@@ -31,12 +31,11 @@ for (;;) {
 `;
 
 /**
- * Needs `--expose-gc`. Its arguments are the URL of the validator module and, optionally, the path
- * of a `require` hook. It responds to each `{ schema, values }`, and exits when its channel to the
- * node closes. The request `"ping"` checks nothing, and shows that the validator has loaded.
+ * Needs `--expose-gc`. Its argument is the URL of the validator module. It responds to each
+ * `{ schema, values }`, and exits when its channel to the node closes. The request `"ping"` checks
+ * nothing, and shows that the validator has loaded.
  */
 export const checkerProgram = `
-const { fileURLToPath } = require("node:url");
 const { getHeapStatistics } = require("node:v8");
 const { Worker } = require("node:worker_threads");
 try {
@@ -87,9 +86,7 @@ function onRequest(request, respond) {
 }
 
 watchdog.once("online", async () => {
-  const [, url, hook] = process.argv;
-  if (hook !== undefined) require(hook);
-  ({ compileSchema } = hook === undefined ? await import(url) : require(fileURLToPath(url)));
+  ({ compileSchema } = await import(process.argv[1]));
   serve(onRequest);
   watchdog.unref();
 });

@@ -3,7 +3,6 @@
  * limit. A worker thread would not do, because one large allocation in a thread can abort the whole
  * process.
  */
-import { createRequire } from "node:module";
 import { messageOf } from "../base/assert.ts";
 import { err, type Result } from "../base/result.ts";
 import { Subprocess } from "../system/subprocess.ts";
@@ -50,10 +49,7 @@ const overLimit = err({
 } as const);
 const putOff = (retryMs: number) => err({ kind: "putOff", retryMs } as const);
 
-/**
- * Tests run the node from its TypeScript source, which the checker can load only through tsx. Its
- * `require` hook starts fastest.
- */
+/** Tests run the node from its TypeScript source. */
 const isSource = import.meta.url.endsWith(".ts");
 /**
  * This module is two directories below the root of the source or of `dist`, also when it is bundled
@@ -123,10 +119,9 @@ export class SchemaProcess {
   }
 
   async #start(): Promise<Subprocess> {
-    const loader = isSource ? [createRequire(import.meta.url).resolve("tsx/cjs")] : [];
     const checker = new Subprocess({
       program: checkerProgram,
-      args: [validatorUrl, ...loader],
+      args: [validatorUrl],
       // The validator takes several stack frames for each level of a nested value. The main thread
       // has 8 MiB of stack.
       flags: [`--max-old-space-size=${memoryMiBMax}`, "--expose-gc", "--stack-size=4000"],

@@ -1,5 +1,5 @@
 /**
- * `make demo`: node --import tsx test/demo/main.ts [--nodes 3] [--base-port 7000] [--still]
+ * `make demo`: node test/demo/main.ts [--nodes 3] [--base-port 7000] [--still]
  * [--json]
  */
 import { once } from "node:events";

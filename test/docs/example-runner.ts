@@ -28,9 +28,10 @@ export type ExampleRun = {
 
 const scope = join(root, "test/docs/example-scope.mjs");
 
-/** Removes the types, as tsx does for a reader. */
+/** Removes the types, as Node.js does for a reader. */
 export function toJavaScript(code: string): string {
-  return transformSync(code, { loader: "ts", format: "esm", target: "node26" }).code;
+  const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } };
+  return transformSync(code, { loader: "ts", format: "esm", target: "node26", tsconfigRaw }).code;
 }
 
 /**

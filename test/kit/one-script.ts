@@ -1,6 +1,6 @@
 /**
- * Bundles a test program into one script, for tests that spawn it. It then starts in a quarter of
- * the CPU time that `--import tsx` needs.
+ * Bundles a test program into one script, for tests that spawn it. It then starts without stripping
+ * the types of each module.
  */
 import { rmSync } from "node:fs";
 import { basename } from "node:path";

@@ -83,7 +83,7 @@ function checkModules(files: Record<string, string>) {
     mkdirSync(dirname(join(project, file)), { recursive: true });
     writeFileSync(join(project, file), code);
   }
-  const script = ["--import", "tsx", "test/lint/module-cycles.ts", project];
+  const script = ["test/lint/module-cycles.ts", project];
   const { status, stderr } = spawnSync(process.execPath, script, { cwd: root, encoding: "utf8" });
   rmSync(project, { recursive: true });
   return { status, stderr };

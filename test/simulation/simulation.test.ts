@@ -12,7 +12,7 @@ describe("simulated clusters", () => {
       const report = await simulate(plan, { fullTrace: false });
       expect(
         report.findings,
-        `npx tsx test/simulation/main.ts --seed ${seed} --virtual-seconds 10`,
+        `node test/simulation/main.ts --seed ${seed} --virtual-seconds 10`,
       ).toEqual([]);
       expect((await simulate(plan, { fullTrace: true })).hash).toBe(report.hash);
     });

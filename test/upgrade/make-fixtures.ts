@@ -1,6 +1,6 @@
 // Records the data of the last release, by running it:
 //
-//     npx tsx test/upgrade/make-fixtures.ts [single | killed | early | upgraded]
+//     node test/upgrade/make-fixtures.ts [single | killed | early | upgraded]
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -12,7 +12,7 @@ export class Program implements AsyncDisposable {
 
   constructor(name: string, args: readonly string[]) {
     const file = fileURLToPath(new URL(name, examples));
-    this.#child = spawn(process.execPath, ["--import", "tsx", file, ...args], {
+    this.#child = spawn(process.execPath, [file, ...args], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     this.#closed = once(this.#child, "close");

@@ -81,7 +81,7 @@ async function runTransfers(store, options, plan: readonly Fault[]) {
   const workers = Array.from({ length: 4 }, (_, index) => {
     const argument = JSON.stringify({ ...given, seed: 4 * seed + index });
     const file = join(import.meta.dirname, "transfer-process.ts");
-    const child = fork(file, [argument], { execArgv: ["--import", "tsx"] });
+    const child = fork(file, [argument], { execArgv: [] });
     const worker = { child, exited: once(child, "exit"), stopped: undefined, isRunning: false };
     child.on("message", ({ stopped, fence, outcome, mistake }) => {
       unmade.delete(mistake);

@@ -41,7 +41,7 @@ describe("keyhold dev", () => {
         await screens.get(name).shows(new RegExp(outputPattern(text.trim())));
         continue;
       }
-      const program = `cd "${projectRoot()}"; node --import tsx docs/examples/${name}`;
+      const program = `cd "${projectRoot()}"; node docs/examples/${name}`;
       const command = name === "" ? text.replaceAll(":7001", `:${port + 1}`) : program;
       screens.set(name, new Screen(context, command, { env, columns: 200 }));
     }

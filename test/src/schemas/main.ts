@@ -1,5 +1,5 @@
 // Runs the JSON Schema Test Suite (github.com/json-schema-org/JSON-Schema-Test-Suite) through a
-// node's checker process. Usage: node --import tsx test/src/schemas/main.ts DIRECTORY, where
+// node's checker process. Usage: node test/src/schemas/main.ts DIRECTORY, where
 // DIRECTORY contains draft2020-12/ and draft7/. Exits with 1 if a value gets the wrong verdict, or
 // if fewer than 97% of a draft's cases are right.
 import { readdirSync, readFileSync } from "node:fs";
@@ -22,7 +22,7 @@ const warn = (line: string) => void process.stderr.write(`${line}\n`);
 
 const directory = process.argv[2];
 if (directory === undefined) {
-  warn("Usage: node --import tsx test/src/schemas/main.ts DIRECTORY");
+  warn("Usage: node test/src/schemas/main.ts DIRECTORY");
   process.exit(2);
 }
 

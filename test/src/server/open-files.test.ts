@@ -15,12 +15,7 @@ test("the limit is the one that the process was started with", () => {
     'const { openFilesMax } = await import("./src/server/open-files.ts"); console.log(openFilesMax());';
   const started = spawnSync(
     "/bin/sh",
-    [
-      "-c",
-      'ulimit -n 300; exec "$0" --import tsx --input-type=module -e "$1"',
-      process.execPath,
-      program,
-    ],
+    ["-c", 'ulimit -n 300; exec "$0" --input-type=module -e "$1"', process.execPath, program],
     { encoding: "utf8" },
   );
   expect([started.stderr, started.stdout]).toEqual(["", "300\n"]);

@@ -264,14 +264,7 @@ test.skipIf(mayGoWithout)(
       const state = await beginState(${JSON.stringify(directory)});
       writeFileSync(state.path + "/data.mdb", "content");
       await publishState(${JSON.stringify(directory)}, state);`;
-    const story = traceOfNames(
-      process.execPath,
-      "--import",
-      "tsx",
-      "--input-type=module",
-      "-e",
-      script,
-    );
+    const story = traceOfNames(process.execPath, "--input-type=module", "-e", script);
     const fresh = join(directory, "state-00000001.new");
     expectInOrder(story, [
       ["fsync", `<${fresh}/data.mdb>`],

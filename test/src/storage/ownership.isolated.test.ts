@@ -47,7 +47,7 @@ test("an owner whose lock was deleted still releases the directory", async () =>
 
 test("owning a directory does not keep a process running", () => {
   const owner = `import("./src/storage/ownership.ts").then((module) => module.takeOwnership(process.argv[1]))`;
-  const args = ["--import", "tsx", "--eval", owner, memoryDirectory()];
+  const args = ["--eval", owner, memoryDirectory()];
   expect(spawnSync(process.execPath, args, { timeout: 45_000 }).status).toBe(0);
 });
 

@@ -1,6 +1,6 @@
 // Records what this checkout makes of logs at its newest cluster version:
 //
-//     npx tsx test/upgrade/logs/record.ts
+//     node test/upgrade/logs/record.ts
 import { clusterVersionSupported as clusterVersion } from "../../../src/machine/versions.ts";
 import { saveRecording } from "../recordings.ts";
 import { edgeCases } from "./edge-cases.ts";
