@@ -88,7 +88,10 @@ export class RedisConnection {
       maxRetriesPerRequest: 0,
       connectTimeout: 3_000,
       commandTimeout: 5_000,
-    };
+      // No command here gains from RESP3, and a proxy need not know its HELLO. With RESP3, a server
+      // could also make ioredis move the connection and extend these timeouts.
+      protocol: 2,
+    } as const;
     const named = new Redis(this.#url, options);
     const redis =
       address === undefined

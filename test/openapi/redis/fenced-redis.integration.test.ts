@@ -8,10 +8,14 @@ import { hasRedisServer, type RedisServer, startRedisServer } from "../../kit/re
 import { blockOf, failure, startKeyhold } from "../postgres/database.ts";
 import { fencedRedisSuite, first } from "./fenced-redis-suite.ts";
 
-describe.skipIf(!hasRedisServer)("on redis-server", () =>
+describe.skipIf(!hasRedisServer).each([
+  { protocol: 2, replyMapping: "legacy" },
+  { protocol: 3, replyMapping: "legacy" },
+  { protocol: 3, replyMapping: "resp3" },
+])("on redis-server, with RESP$protocol and $replyMapping replies", (options) =>
   fencedRedisSuite(async () => {
     const server: RedisServer = await startRedisServer();
-    const redis = new Redis({ path: server.path });
+    const redis = new Redis({ path: server.path, ...options });
     return {
       redis,
       close: async () => {

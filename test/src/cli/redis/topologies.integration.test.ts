@@ -97,6 +97,15 @@ describe.skipIf(!hasRedisServer)("with redis-server", () => {
     await eventually(() => replica.redis.get("m:moved/a")).toBe("2");
   });
 
+  test("the bridge sends no HELLO", async () => {
+    const { url, redis } = await server();
+    await redis.config("RESETSTAT");
+    await client.config.put("plain/a", 1);
+    bridge(url, "plain/");
+    await eventually(() => redis.get("m:plain/a")).toBe("1");
+    expect(await redis.info("commandstats")).not.toContain("cmdstat_hello");
+  });
+
   test("a bridge on a demoted server hands its lock to one on the new primary", async () => {
     const { primary, replica, failOver } = await replicated();
     await client.config.put("handed/a", 1);
