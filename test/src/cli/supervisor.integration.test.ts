@@ -413,11 +413,15 @@ test("env, render and export agree on a merged map", { timeout: 60_000 }, async 
 describe("under a process manager that listens on an IPC channel, as PM2 does", () => {
   function startManaged(...args: string[]) {
     write("manager.cjs", 'process.on("message", () => {});');
-    const child = spawn(process.execPath, ["--require", "./manager.cjs", keyholdMain, ...args], {
-      cwd,
-      env: { ...process.env, ...runOptions().env },
-      stdio: ["ignore", "pipe", "ignore", "ipc"],
-    });
+    const child = spawn(
+      process.execPath,
+      ["--require", join(cwd, "manager.cjs"), keyholdMain, ...args],
+      {
+        cwd,
+        env: { ...process.env, ...runOptions().env },
+        stdio: ["ignore", "pipe", "ignore", "ipc"],
+      },
+    );
     onTestFinished(() => void child.kill("SIGKILL"));
     return child;
   }
