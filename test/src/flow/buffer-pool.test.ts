@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { BufferPool } from "../../../src/flow/buffer-pool.ts";
+import { BufferPool, free } from "../../../src/flow/buffer-pool.ts";
 
 test("a large buffer is handed out again only after it was given back, and only once", () => {
   const pool = new BufferPool();
@@ -18,4 +18,11 @@ test("a buffer from elsewhere is never handed out", () => {
   const foreign = Buffer.alloc(131_072);
   pool.give(foreign);
   expect(pool.take(131_072).buffer === foreign.buffer).toBe(false);
+});
+
+test("a whole buffer is freed, but not one of which only a part was given", () => {
+  const [whole, shared] = [new Uint8Array(8), new Uint8Array(8)];
+  free(whole);
+  free(shared.subarray(1));
+  expect([whole.byteLength, shared.byteLength]).toEqual([0, 8]);
 });
