@@ -31,8 +31,10 @@ async function program(args: readonly string[]): Promise<Command> {
     .showHelpAfterError("(run with --help for usage)")
     .configureOutput({
       writeOut: (text) => process.stdout.write(fittedHelp(text)),
-      outputError: (text, write) =>
-        write(forTerminal(withoutCredentials(text)).split("\n").map(fitted).join("\n")),
+      outputError: (text, write) => {
+        const safe = forTerminal(withoutCredentials(withoutArguments(text)));
+        write(safe.split("\n").map(fitted).join("\n"));
+      },
       getOutHasColors: () => supportsColor(process.stdout),
       getErrHasColors: () => supportsColor(process.stderr),
     })
@@ -84,6 +86,11 @@ function subcommandHint(command: Command): string {
   const names = command.commands.map((inner) => inner.name()).join(", ");
   const keys = command.name() === "config" ? "; for keys, use `keyhold get` and `keyhold put`" : "";
   return `(subcommands: ${names}${keys}; run with --help for usage)`;
+}
+
+/** Commander lists all arguments if there are too many. They may be the words of an unquoted secret. */
+function withoutArguments(text: string): string {
+  return text.replace(/^(error: too many arguments.*? but got \d+): .*/s, "$1.\n");
 }
 
 /** Commander repeats an invalid argument in quotes. With a colon and an `@`, it may be a URL. */

@@ -345,3 +345,12 @@ function isAlive(pid: number): boolean {
     return false;
   }
 }
+
+test("an error about too many arguments repeats none of them", () => {
+  expect(keyhold(["put", "db/password", "correct", "horse\nbattery"])).toEqual({
+    status: 2,
+    stdout: "",
+    stderr:
+      "error: too many arguments for 'put'. Expected 2 arguments but got 3.\n(run with --help for usage)\n",
+  });
+});
