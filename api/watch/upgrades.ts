@@ -50,6 +50,8 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
     // Subprotocols are ignored. Socket.IO would respond to a malformed offer with HTML.
     delete request.headers["sec-websocket-protocol"];
     if ("encrypted" in socket && gateway.socketCount() >= fastSocketsMax) limitWriteSize(socket);
+    // With TLS, more than ten layers listen for `close`, which Node.js would report as a leak.
+    socket.setMaxListeners(20);
     gateway.handleUpgrade(request, socket, head);
   });
 }

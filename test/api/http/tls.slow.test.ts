@@ -318,6 +318,9 @@ describe("an API with authentication and client certificates", () => {
   };
 
   test("authenticates a principal by its certificate, for requests and watches", async () => {
+    // A node would print a warning between the JSON lines of its log, for each connection.
+    const warn = vi.spyOn(process, "emitWarning");
+    onTestFinished(() => warn.mockRestore());
     const sdk = createClient({
       endpoints: [guarded.on.url],
       ca: lab.cert,
@@ -337,6 +340,7 @@ describe("an API with authentication and client certificates", () => {
     } finally {
       sdk.close();
     }
+    expect(warn).not.toHaveBeenCalled();
   });
 
   test("rejects a certificate that names no principal, and prefers a token to a certificate", async () => {
