@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { projectRoot } from "./project-root.ts";
@@ -11,6 +11,7 @@ const cases = [
   ['try { require("node:net").createServer().listen(0).close() } catch {}', "opens a socket"],
   ['require("node:child_process").spawn("true")', "starts a process"],
   ['vi.mock("node:os", () => ({}))', "mocks a module"],
+  ['vi.doMock("node:os", () => ({}))', "mocks a module"],
   ["vi.useFakeTimers(); vi.useRealTimers()", "uses fake timers"],
   ['process.env.LEFT = "1"', "changes process.env.LEFT"],
   ['globalThis[Symbol.for("provider")] = {}', "changes the global Symbol(provider)"],
@@ -23,13 +24,19 @@ test("a file that shares its process fails if a later file could notice it", () 
   const setupFiles = [join(projectRoot(), "test/kit/shared-process.ts")];
   const config = { test: { globals: true, isolate: false, maxWorkers: 1, setupFiles } };
   writeFileSync(join(root, "vitest.config.mjs"), `export default ${JSON.stringify(config)}`);
-  for (const [index, [body]] of cases.entries())
-    writeFileSync(join(root, `${index}.test.js`), `test("case", async () => {\n${body}\n});`);
+  for (const [index, [body]] of cases.entries()) {
+    // Vitest allows `vi.mock` only at the top level.
+    const [top, inner] = body.startsWith("vi.mock") ? [body, ""] : ["", body];
+    const text = `${top}\ntest("case", async () => {\n${inner}\n});`;
+    writeFileSync(join(root, `${index}.test.js`), text);
+  }
 
   const vitest = join(projectRoot(), "node_modules/vitest/vitest.mjs");
-  const { stdout } = spawnSync(process.execPath, [vitest, "run", "--reporter=json"], { cwd: root });
+  const report = join(root, "report.json");
+  const args = [vitest, "run", "--reporter=json", `--outputFile=${report}`];
+  spawnSync(process.execPath, args, { cwd: root });
 
-  const { testResults } = JSON.parse(stdout.toString());
+  const { testResults } = JSON.parse(readFileSync(report, "utf8"));
   const reasons = cases.map((_, index) => {
     const { message } = testResults.find(({ name }) => name.endsWith(`/${index}.test.js`));
     return /^This file (.*), so it needs its own process/.exec(message)?.[1];

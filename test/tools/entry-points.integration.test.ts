@@ -1,5 +1,5 @@
 /** The commands that a newcomer types first. */
-import { cpSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { run } from "../deploy/install/project.ts";
@@ -35,8 +35,11 @@ test("a bare npm test is make test, and fails with it", async () => {
 
 test("npm test runs a named file that is not in the quick suite", async () => {
   const file = "test/tools/offline.integration.test.ts";
-  const report = await npm(projectRoot(), "test", "--", "--reporter", "json", file);
-  expect(JSON.parse(report).testResults).toMatchObject([{ name: join(projectRoot(), file) }]);
+  const report = join(temporaryDirectory(), "report.json");
+  await npm(projectRoot(), "test", "--", "--reporter", "json", "--outputFile", report, file);
+  expect(JSON.parse(readFileSync(report, "utf8")).testResults).toMatchObject([
+    { name: join(projectRoot(), file) },
+  ]);
 });
 
 test("make help fits 80 columns, and starts with a newcomer's targets", async () => {

@@ -217,7 +217,12 @@ test.each([
       "es2023,esnext.disposable",
       module === "node16" ? "--skipDefaultLibCheck" : "--skipLibCheck",
     ];
-    await run(project, ["node_modules/.bin/tsc", `typed.${source}`, ...lib, ...flags.split(" ")]);
+    const tsc = ["node_modules/.bin/tsc", `typed.${source}`, ...lib, ...flags.split(" ")];
+    await run(project, tsc).catch((error: Error) => {
+      // OpenFeature's own declarations contradict @types/node 26 in one place, without Keyhold too.
+      const theirs = /^node_modules\/@openfeature\/server-sdk\/.* error TS2344: Type '\[never\]'/;
+      expect(error.message.match(/^.*error TS.*/gm)).toEqual([expect.stringMatching(theirs)]);
+    });
     expect(await run(project, ["node", `typed.${output}`])).toBe("9 keyhold,keyhold\n");
   },
 );
@@ -294,8 +299,9 @@ test.each([
   async (command, file, text) => {
     write(file, text);
     const report = command.startsWith("jest") ? "--json" : "--reporter=json";
-    const args = `node_modules/.bin/${command} ${report} --testTimeout=120000 ${file}`.split(" ");
-    expect(JSON.parse(await run(project, args))).toMatchObject({
+    const flags = `${report} --outputFile=${file}.json --testTimeout=120000`;
+    await run(project, `node_modules/.bin/${command} ${flags} ${file}`.split(" "));
+    expect(JSON.parse(readFileSync(join(project, `${file}.json`), "utf8"))).toMatchObject({
       numPassedTests: 3,
       numFailedTests: 0,
     });
