@@ -6,6 +6,7 @@ import {
   type ProposedChange,
   type RecordedChange,
 } from "../../../openapi/client/index.ts";
+import { effectOn } from "./rollouts.ts";
 import { type FieldChange, hasSameOrder, isEqual, merged, threeWay } from "./three-way.ts";
 
 export type Merge = {
@@ -24,7 +25,10 @@ export function mergeOf(request: ChangeRecord): Merge {
     request.changes.every(
       ({ state, base, proposed }) => state === "pending" && base && proposed.entry,
     );
-  const merges = request.changes.map((change) => mergeChange(change, isWhole));
+  const merges = request.changes.map((recorded) => {
+    const { change, fields } = mergeChange(recorded, isWhole);
+    return { change, fields: [...fields, ...rolloutConflict(request, recorded)] };
+  });
   const changes = merges.map(({ change }) => change);
   return {
     request: { ...request, changes },
@@ -33,6 +37,21 @@ export function mergeOf(request: ChangeRecord): Merge {
       .filter(({ fields }) => fields.some(({ isConflict }) => isConflict))
       .map(({ change: { key }, fields }) => ({ key, fields })),
   };
+}
+
+/** A proposed raise or promotion conflicts with a later change after which it is none. */
+function rolloutConflict(
+  { rollout: plan }: ChangeRecord,
+  { base, movedTo, proposed, deletes }: RecordedChange,
+): readonly FieldChange[] {
+  const [then, now] = [base?.entry?.rollout, movedTo?.entry?.rollout];
+  if (then === undefined || movedTo === undefined || deletes) return [];
+  const meant = effectOn(then, proposed.entry, plan);
+  if (meant !== "raises" && meant !== "promotes") return [];
+  if (now !== undefined && effectOn(now, proposed.entry, plan) === meant) return [];
+  const yours = plan?.steps[0]?.percent ?? 100;
+  const path = "(rollout percent)";
+  return [{ path, base: then.percent, theirs: now?.percent, yours, isConflict: true }];
 }
 
 function mergeChange(

@@ -40,7 +40,7 @@ export function effectOn(
 }
 
 type ApprovalEffect = {
-  readonly effect: ReturnType<typeof effectOn> | "restarts";
+  readonly effect: ReturnType<typeof effectOn> | "restarts" | "fails";
   readonly text: string;
 };
 
@@ -51,7 +51,13 @@ type ApprovalEffect = {
 export function approvalEffect(request: ChangeRecord, key: string): ApprovalEffect | undefined {
   const change = request.changes.find((one) => one.key === key);
   const current = (change?.movedTo ?? change?.base)?.entry;
-  if (change === undefined || current === undefined) return undefined;
+  if (change === undefined) return undefined;
+  if (current === undefined) {
+    const isDeleted = change.movedTo !== undefined && change.movedTo.missing === undefined;
+    if (!isDeleted || request.rollout === undefined) return undefined;
+    const text = `${key} was deleted, and a rollout needs a key that exists. Approving will fail.`;
+    return { effect: "fails", text };
+  }
   const running = current.rollout;
   const percent = request.rollout?.steps[0]?.percent;
   if (running === undefined) {

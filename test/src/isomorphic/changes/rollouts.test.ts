@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { mergeOf } from "../../../../src/isomorphic/changes/merge.ts";
 import { approvalEffect } from "../../../../src/isomorphic/changes/rollouts.ts";
 
 const at = (percent: number) => ({
@@ -33,3 +34,25 @@ test.each([
     expect(approvalEffect(request, "k")?.text).toBe(text);
   }
 });
+
+test.each([
+  [at(20), false],
+  [at(50), true],
+  [{ comment: "rollout aborted" }, true],
+])(
+  "a proposed raise to 30 conflicts with a change after which it is none: %#",
+  (entry, conflicts) => {
+    const old = { value: "old", contentType: "application/json" };
+    const change = {
+      key: "k",
+      state: "pending",
+      proposed: { entry: { ...old, value: "new" } },
+      base: { entry: { ...old, ...at(5) } },
+      movedTo: { entry: { ...old, ...entry } },
+    };
+    const request = { size: 1, rollout: { steps: [{ percent: 30 }] }, changes: [change] };
+    expect(mergeOf(request).conflicts.length > 0).toBe(conflicts);
+    const deleted = { ...request, changes: [{ ...change, movedTo: { revision: null } }] };
+    expect(approvalEffect(deleted, "k")?.effect).toBe("fails");
+  },
+);
