@@ -83,10 +83,15 @@ class Converter {
   }
 
   convert(node: unknown, depth: number): unknown {
+    // No error names an alias or a tag: it may be a password that starts with * or !.
     if (isAlias(node)) {
       const found = this.#anchors.get(node.source);
       if (found === undefined)
-        throw this.#error(node, `has the alias *${node.source} without an anchor before it`);
+        throw this.#error(
+          node,
+          "has an alias without an anchor before it",
+          "Put text that starts with * in quotes",
+        );
       this.#count(found.size, depth + found.height);
       return found.value;
     }
@@ -94,7 +99,7 @@ class Converter {
     if (node.tag !== undefined && !knownTag.test(node.tag)) {
       throw this.#error(
         node,
-        `has the unsupported YAML tag ${node.tag}`,
+        "has an unsupported YAML tag",
         "Replace it with its value, or put it in quotes",
       );
     }
