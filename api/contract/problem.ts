@@ -366,7 +366,7 @@ export const serviceErrors: Table<ServiceError> = {
   noLeader: define("no_leader", ({ isLeaderKnown }) => ({
     detail: isLeaderKnown
       ? "This node knows a leader, but could not confirm in time that its data is current. The links between the nodes may be slow or broken, or this node may lag. Retry with a longer timeout, or on another node."
-      : "Nothing was written. This node cannot reach a leader. Retry, and check that a quorum of voters is running.",
+      : "The request was not executed. This node cannot reach a leader. Retry, and check that a quorum of voters is running.",
     retryAfterMs: unavailableRetryMs,
   })),
   outcomeUnknown: define(
@@ -378,13 +378,13 @@ export const serviceErrors: Table<ServiceError> = {
     const { limit, max, retryMs = overloadedRetryMs } = error;
     const why = otherCauses[limit] ?? `The node has reached its limit ${limit} (${max})`;
     return {
-      detail: `Nothing was written. ${why}. Retry later.`,
+      detail: `The request was not executed. ${why}. Retry later.`,
       extensions: { limit, max },
       retryAfterMs: retryMs,
     };
   }),
   shuttingDown: define("shutting_down", () => ({
-    detail: "Nothing was written. This node is shutting down. Retry on another node.",
+    detail: "The request was not executed. This node is shutting down. Retry on another node.",
     retryAfterMs: unavailableRetryMs,
   })),
   revisionNotReached: define("revision_not_reached", (error) => ({
@@ -400,7 +400,7 @@ export const serviceErrors: Table<ServiceError> = {
     detail:
       replacedBy === undefined
         ? "Part of this node's data is lost or wrong, and it has not recovered it from a leader yet. Retry on another node."
-        : `Nothing was written. Store ${replacedBy} has replaced this node's store in a restore or a recovery. Use the nodes of that store.`,
+        : `The request was not executed. Store ${replacedBy} has replaced this node's store in a restore or a recovery. Use the nodes of that store.`,
     ...(replacedBy === undefined ? {} : { extensions: { replacedBy } }),
     retryAfterMs: unavailableRetryMs,
   })),

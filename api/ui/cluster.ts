@@ -6,6 +6,7 @@ import { limitIn, limitText } from "../../src/base/reached-limit.ts";
 import { foreground } from "./foreground.ts";
 import type { NodeView } from "./health.ts";
 import { type Rates, ratesBetween, type Sample, sampleOf } from "./rates.ts";
+import { sendWrite } from "./repetitions.ts";
 import { authorization, needsSignIn, token } from "./session.ts";
 
 /** The API of the node that served this page, also behind a proxy that adds a path. */
@@ -20,8 +21,9 @@ const withoutValues =
   /^\/(?:metrics|v1\/(?:audit|backups|clients|cluster|identity|jobs|leases|locks|policies))/;
 
 async function send(sent: Request): Promise<Response> {
+  if (sent.method !== "GET") return sendWrite(sent);
   const response = await fetch(sent);
-  if (sent.method === "GET" && !withoutValues.test(sent.url.slice(base.length)))
+  if (!withoutValues.test(sent.url.slice(base.length)))
     await beforeValues.run(revisionOf(response));
   return response;
 }

@@ -12,7 +12,7 @@ import {
   sourcesBehind,
   watchesAway,
 } from "./cluster.ts";
-import { callerChanges } from "./design/caller.ts";
+import { callerChanges, earlierPrincipal } from "./design/caller.ts";
 import { Loading } from "./design/labels.tsx";
 import { lazy } from "./design/lazy.tsx";
 import { isIdentified, mayRead, refreshSelf, viewDenial } from "./design/permitted.tsx";
@@ -69,6 +69,12 @@ function Page() {
         {(!isReached.value || limitNotice.value !== undefined || watchesAway.value > 0) &&
           !needsSignIn.value && <OutOfDate />}
         {isStarted.value && <SignInAgain />}
+        {earlierPrincipal() !== undefined && (
+          <p class="notice caution" role="status">
+            The unsaved edits in this tab are those of {earlierPrincipal()}. If you save them, you
+            are their author.
+          </p>
+        )}
         <Content />
       </main>
       <LossQuestion />

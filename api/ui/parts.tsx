@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Busy, useBusy } from "./design/labels.tsx";
+import { Busy, Unanswered, useBusy } from "./design/labels.tsx";
 import { confirmDiscard, useUnsaved } from "./unsaved.ts";
 
 /** An equivalent command for another tool. */
@@ -107,7 +107,7 @@ export function Confirm(props: {
   const dialog = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   const heading = useRef<HTMLHeadingElement>(null);
-  const [isBusy, run] = useBusy();
+  const [isBusy, run, isUnanswered] = useBusy();
   const isClosed = useRef(false);
   useLayoutEffect(() => {
     const opener = document.activeElement;
@@ -169,7 +169,10 @@ export function Confirm(props: {
       >
         <h2 ref={heading}>{title}</h2>
         <div class="dialog-body">{children}</div>
-        <div class="dialog-notes">{props.notes}</div>
+        <div class="dialog-notes">
+          {props.notes}
+          <Unanswered isShown={isUnanswered} />
+        </div>
         {props.fields}
         {name !== undefined && (
           <label>

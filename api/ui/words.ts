@@ -75,7 +75,9 @@ export function failedWrite(
     error.subcode === "comment_required"
       ? `A policy requires a comment on every write. ${commentAdvice}`
       : error.detail;
-  return `${isUnknown(error) ? "The write may or may not have been applied" : "Nothing was written"}: ${detail}`;
+  return isUnknown(error)
+    ? "The write may or may not have been applied: the cluster did not answer."
+    : `Nothing was written: ${detail.replace(/^(?:Nothing was written|The request was not executed)[.:] /, "")}`;
 }
 
 /** Whether a failed write may still have been applied. */

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
+import { namesText } from "../../../src/isomorphic/notices/common.ts";
 import type { Outcome } from "../changes/changes.ts";
 import { KeyDiff } from "../changes/diff.tsx";
 import { useParts } from "../changes/in-parts.tsx";
@@ -100,6 +101,9 @@ export function RollbackDialog(props: {
     setFailure({ count: failure.count + 1, text });
   };
 
+  const cancelled = (plan?.changes ?? []).flatMap(({ key, before }) =>
+    before?.rollout ? key : [],
+  );
   return (
     <Confirm
       title={isOpenEnded ? "Roll back to a point in time" : `${verb} ${subject.path}?`}
@@ -131,8 +135,10 @@ export function RollbackDialog(props: {
               {denial ?? `${whyChangeRequest} Nothing changes until another principal approves.`}
             </p>
           )}
-          {plan?.changes.some(({ before }) => before?.rollout !== undefined) && (
-            <p class="notice caution">This cancels a rollout that is in progress.</p>
+          {cancelled.length > 0 && (
+            <p class="notice caution">
+              <Text text={`This cancels the rollout of ${namesText(cancelled)}.`} />
+            </p>
           )}
           <LeftOutList leftOut={plan?.leftOut ?? []} />
           {plan?.leased && <LeaseWarnings keys={plan.leased.keys} others={plan.leased.notices} />}

@@ -68,11 +68,12 @@ export function summaryOf(change: KeyChange): Summary {
   if (change.rollout !== undefined) {
     const { step, steps, percent } = change.rollout;
     const next = { value: change.rollout.value, contentType: "application/json" };
+    // A version does not say whether a person or the schedule took its step.
     const earlier = percentBeforeRaise(before, change);
     const share = earlier === undefined ? ` for ${percent}%` : `, from ${earlier}% to ${percent}%`;
     const text = `${difference(change, next)}${share} of clients (step ${step + 1} of ${steps.length})`;
     return {
-      verb: earlier === undefined ? "rollout" : "raised",
+      verb: earlier === undefined ? "rollout" : "advanced",
       tone: "warn",
       text,
       sides: [change, next],

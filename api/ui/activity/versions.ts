@@ -1,6 +1,6 @@
 import { type ConfigChange, type ConfigEntry, pagesOf } from "../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../src/base/result.ts";
-import { versionAt as readVersion } from "../../../src/isomorphic/changes/rollback.ts";
+import { versionAt as readVersion } from "../../../src/isomorphic/changes/version-at.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { client } from "../cluster.ts";
 import type { KeyChange } from "./filter.ts";

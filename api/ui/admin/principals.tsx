@@ -15,8 +15,9 @@ import {
   toggled,
   writeIfUnchanged,
 } from "./forms.tsx";
+import { IdentityPage, useIdentityDenial } from "./list-page.tsx";
 import { both, fieldOf } from "./loading.ts";
-import { DialogButton, IdentityPage, Usage, useIdentityDenial } from "./page.tsx";
+import { DialogButton, Usage } from "./page.tsx";
 
 const { identity } = client;
 

@@ -24,8 +24,9 @@ import {
   toggled,
   writeIfUnchanged,
 } from "./forms.tsx";
+import { IdentityPage, useIdentityDenial } from "./list-page.tsx";
 import { both, fieldOf } from "./loading.ts";
-import { DialogButton, IdentityPage, useIdentityDenial } from "./page.tsx";
+import { DialogButton } from "./page.tsx";
 
 const { identity } = client;
 

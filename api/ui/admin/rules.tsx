@@ -10,8 +10,9 @@ import { Person } from "../design/person.tsx";
 import { Detail } from "../design/table.tsx";
 import { linkTo } from "../routing.ts";
 import { ActionDialog, conflict, TextField } from "./forms.tsx";
+import { ListPage, type ListProps } from "./list-page.tsx";
 import type { Outcome } from "./loading.ts";
-import { DialogButton, ListPage, type ListProps } from "./page.tsx";
+import { DialogButton } from "./page.tsx";
 
 export type Rule = RulePage["items"][number];
 

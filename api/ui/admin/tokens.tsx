@@ -9,8 +9,9 @@ import { Detail } from "../design/table.tsx";
 import { type Loss, useUnsaved } from "../unsaved.ts";
 import { moment } from "../words.ts";
 import { ActionDialog, formError, Select, TextField, writeIfUnchanged } from "./forms.tsx";
+import { IdentityPage, useIdentityDenial } from "./list-page.tsx";
 import { both, fieldOf } from "./loading.ts";
-import { DialogButton, IdentityPage, overlay, useIdentityDenial } from "./page.tsx";
+import { DialogButton, overlay } from "./page.tsx";
 
 const { identity } = client;
 const dayMs = 86_400_000;

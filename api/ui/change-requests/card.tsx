@@ -3,7 +3,7 @@ import type { ChangeRecord, RecordedVersion } from "../../../openapi/client/inde
 import { ok } from "../../../src/base/result.ts";
 import { decidersOf } from "../../../src/isomorphic/changes/deciders.ts";
 import { mergeOf } from "../../../src/isomorphic/changes/merge.ts";
-import { versionAt } from "../../../src/isomorphic/changes/rollback.ts";
+import { versionAt } from "../../../src/isomorphic/changes/version-at.ts";
 import { principalOf } from "../../../src/machine/caller.ts";
 import { stagedRoot } from "../../../src/machine/rule-keys.ts";
 import { amending, draft } from "../changes/draft.ts";

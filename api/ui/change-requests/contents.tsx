@@ -121,6 +121,10 @@ function Move(props: {
   readonly to: RecordedVersion | undefined;
 }) {
   const { name, title, from, to } = props;
+  const [before, after] = [from, to].map((version) => {
+    const rollout = version?.entry?.rollout;
+    return rollout === undefined ? "none" : `${rollout.percent}%`;
+  });
   return (
     <KeyDiff
       name={name}
@@ -129,7 +133,13 @@ function Move(props: {
       after={to?.entry}
       labels={["Before", "After"]}
       absences={[absenceOf(from), absenceOf(to)]}
-    />
+    >
+      {before !== after && (
+        <p>
+          Rollout: {before} → {after}
+        </p>
+      )}
+    </KeyDiff>
   );
 }
 

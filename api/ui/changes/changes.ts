@@ -10,7 +10,6 @@ import { client } from "../cluster.ts";
 import { mayRead } from "../design/permitted.tsx";
 import { failedWrite, isUnknown } from "../words.ts";
 import type { Content } from "./content.ts";
-import { sendOnce, type WriteError } from "./send-once.ts";
 
 /** A planned write, with both contents for its diff. */
 export type Change = Omit<PlannedWrite, "before" | "after"> & {
@@ -33,7 +32,7 @@ export type Failure = {
   readonly isUnknown?: boolean;
 };
 
-export function failureOf(error: WriteError): Failure {
+export function failureOf(error: { readonly code: string; readonly detail: string }): Failure {
   const needsApproval = error.code === "approval_required";
   const advice = "Nothing was written: this change needs approval. You can propose it.";
   const text = needsApproval ? advice : failedWrite(error);
@@ -49,10 +48,7 @@ export async function save(
   comment: string,
   override: Override | undefined,
 ): Promise<Result<Outcome, Failure>> {
-  const transaction = transactionOf(changes, comment || undefined);
-  const done = await sendOnce([transaction, override], (named) =>
-    client.config.transact(transaction, { ...override, ...named }),
-  );
+  const done = await client.config.transact(transactionOf(changes, comment || undefined), override);
   if (!done.ok) return err(failureOf(done.error));
   const { unmet } = done.value;
   return unmet === null
@@ -72,12 +68,10 @@ export async function propose(
 ): Promise<Result<Outcome, Failure>> {
   const proposed = changes.map(asProposedChange);
   const { requests } = client.config;
-  const done = await sendOnce([proposed, comment, how], (named) => {
-    const options = { ...named, ...(comment && { comment }) };
-    return "request" in how
-      ? requests.amend(how.request, proposed, { ...options, keepRollout: how.keepRollout })
-      : requests.propose(proposed, { ...options, ...how });
-  });
+  const options = comment ? { comment } : {};
+  const done = await ("request" in how
+    ? requests.amend(how.request, proposed, { ...options, keepRollout: how.keepRollout })
+    : requests.propose(proposed, { ...options, ...how }));
   return done.ok ? ok("proposed") : err(failureOf(done.error));
 }
 

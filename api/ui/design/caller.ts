@@ -27,6 +27,12 @@ export function isWithdrawn(key: string): boolean {
   return former.value.some((then) => reads(then).some((could, at) => could && !now[at]));
 }
 
+/** The principal whose unsaved edits the page still has, if that is not the caller. */
+export function earlierPrincipal(): string | undefined {
+  const { principal } = granted();
+  return former.value.find((then) => then.principal !== principal)?.principal ?? undefined;
+}
+
 function isNarrower(now: Permissions, before: Permissions): boolean {
   return (
     now.principal !== before.principal ||

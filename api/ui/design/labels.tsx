@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { type Unsettled, withRepetitions } from "../repetitions.ts";
 import { holdView } from "../unsaved.ts";
 import { moment } from "../words.ts";
 
@@ -37,16 +38,17 @@ export function Ago({ time }: { readonly time: string }) {
 }
 
 /**
- * Returns whether a task is running, and a function that starts one unless another is still
- * running. The user cannot leave the view meanwhile.
+ * Returns whether a task is running, a function that starts one unless another is still running, and
+ * whether a write of an earlier one got no answer. The user cannot leave the view during a task.
  */
-export function useBusy(): readonly [boolean, (task: () => unknown) => void] {
+export function useBusy(): readonly [boolean, (task: () => unknown) => void, boolean] {
+  const [unsettled] = useState<Unsettled>(() => new Map());
   const [isBusy, setBusy] = useState(false);
   // Two submits can arrive before the next render.
   const isRunning = useRef(false);
   const run = async (task: () => unknown) => {
     if (isRunning.current) return;
-    const request = task();
+    const request = withRepetitions(unsettled, task);
     if (!(request instanceof Promise)) return;
     isRunning.current = true;
     setBusy(true);
@@ -57,7 +59,17 @@ export function useBusy(): readonly [boolean, (task: () => unknown) => void] {
       setBusy(false);
     }
   };
-  return [isBusy, (task) => void run(task)];
+  return [isBusy, (task) => void run(task), !isBusy && unsettled.size > 0];
+}
+
+/** Stays in a form until the outcome is known, whatever its later attempts report. */
+export function Unanswered({ isShown }: { readonly isShown: boolean }) {
+  return isShown ? (
+    <p class="notice caution">
+      An attempt got no answer, and may have been applied. To find out, send the same change again
+      from this form. It is applied only once.
+    </p>
+  ) : null;
 }
 
 /**

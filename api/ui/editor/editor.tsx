@@ -11,10 +11,9 @@ import { type Change, failureOf, type Outcome, propose } from "../changes/change
 import { type Content, textOf } from "../changes/content.ts";
 import { draft, setDrafted } from "../changes/draft.ts";
 import { actionOf, CommentField, useRoute } from "../changes/protection.tsx";
-import { sendOnce } from "../changes/send-once.ts";
 import { ChangeWarnings } from "../changes/warnings.tsx";
 import { client } from "../cluster.ts";
-import { Busy, useBusy } from "../design/labels.tsx";
+import { Busy, Unanswered, useBusy } from "../design/labels.tsx";
 import { Masked } from "../design/sensitive.tsx";
 import { notFound, readStored, type Stored } from "../keys/stored.ts";
 import { Problem, restoreFocus } from "../parts.tsx";
@@ -58,7 +57,7 @@ export function Editor(props: {
     setReplacements(replacements + 1);
   };
   const [comment, setComment] = useState(initial.comment);
-  const [isBusy, run] = useBusy();
+  const [isBusy, run, isUnanswered] = useBusy();
   // `theirs` was written after this edit started. It is undefined if the key was deleted.
   const [conflict, setConflict] = useState<{ readonly theirs: Stored | undefined }>();
   const [overwrites, setOverwrites] = useState<string>();
@@ -132,16 +131,13 @@ export function Editor(props: {
         return setConflict({ theirs: now.value });
       return setProblem(proposed.error.text);
     }
-    const options = {
+    const written = await client.config.put(name, new TextEncoder().encode(body), {
       contentType,
-      expect: base === undefined ? ("absent" as const) : { revision: base.revision },
+      expect: base === undefined ? "absent" : { revision: base.revision },
       ...(comment === "" ? {} : { comment }),
       ...(leaseId === null ? {} : { leaseId }),
       ...route.override,
-    };
-    const written = await sendOnce([name, body, options], (named) =>
-      client.config.put(name, new TextEncoder().encode(body), { ...options, ...named }),
-    );
+    });
     if (written.ok) {
       setBase({ text: body, contentType, revision: written.value.modRevision });
       return finish("saved");
@@ -228,6 +224,7 @@ export function Editor(props: {
       {!isDrafted && route.overrideField}
       {isDenied && <p class="notice caution">{route.denial}</p>}
       <Problem text={problem} />
+      <Unanswered isShown={isUnanswered} />
       <div class="actions">
         <button
           type="submit"

@@ -96,6 +96,9 @@ export function FolderView(props: {
         </Action>
       </div>
       <Denial id={reasonId} text={denial} />
+      {cannotRead !== undefined && problem === undefined && (
+        <p class="soft note">You see only the keys that you may read.</p>
+      )}
       <Problem text={problem} />
       {rows.length > 0 && table}
       {rows.length === 0 && !isLoading && problem === undefined && (
@@ -103,7 +106,9 @@ export function FolderView(props: {
           {after !== ""
             ? "There are no more keys."
             : search === ""
-              ? "There are no keys here yet."
+              ? cannotRead === undefined
+                ? "There are no keys here yet."
+                : "There are no keys here that you may read."
               : "No name or value matches the search."}
         </Empty>
       )}

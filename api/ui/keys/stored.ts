@@ -23,8 +23,11 @@ export async function readStored(key: string): Promise<Result<Stored, string>> {
   try {
     const response = await request(keyUrl(key, "raw=true"), 8_000);
     if (response.status === 404) return err(notFound);
-    if (!response.ok)
-      return err(`Cannot read the key: the node responded with HTTP ${response.status}.`);
+    if (!response.ok) {
+      // An error that is not JSON comes from a proxy.
+      const { detail = `HTTP ${response.status}.` } = await response.json().catch(() => ({}));
+      return err(`Cannot read the key: ${detail}`);
+    }
     const bytes = new Uint8Array(await response.arrayBuffer());
     const contentType = response.headers.get("content-type") ?? "";
     const isJson = isJsonType(contentType);

@@ -8,7 +8,7 @@ import { LeaseWarnings } from "../changes/lease-warnings.tsx";
 import { CommentField } from "../changes/protection.tsx";
 import { client } from "../cluster.ts";
 import { useResponse } from "../design/hooks.ts";
-import { Busy, Loading, useBusy } from "../design/labels.tsx";
+import { Busy, Loading, Unanswered, useBusy } from "../design/labels.tsx";
 import { mayRead, useDenial } from "../design/permitted.tsx";
 import { isMasked, Masked } from "../design/sensitive.tsx";
 import { Text } from "../design/text.tsx";
@@ -157,7 +157,7 @@ function Plan(props: {
   const [healthKey, setHealthKey] = useState(initial.healthKey);
   const [comment, setComment] = useState("");
   const [problem, setProblem] = useState<string>();
-  const [isBusy, run] = useBusy();
+  const [isBusy, run, isUnanswered] = useBusy();
   const isEdited =
     input.text !== initial.input.text ||
     steps !== initial.steps ||
@@ -318,6 +318,7 @@ function Plan(props: {
       <CommentField keys={[key]} value={comment} onInput={setComment} />
       {overrideField}
       <Problem text={problem && [problem, readProblem].filter(Boolean).join(" ")} />
+      <Unanswered isShown={isUnanswered} />
       <div class="actions">
         <button
           type="submit"

@@ -47,7 +47,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByRole("region", { name: "History" }).waitFor();
     const wasShown = await watchFor(page, "hunter2");
     await takeVaultFrom("loser");
-    await see(page, /HTTP 403/);
+    await see(page, "Cannot read the key:");
     await button(page, "Download").waitFor({ state: "detached" });
     await button(page, "Reveal vault/password").first().waitFor({ state: "detached" });
     expect(await page.getByRole("article", { name: /^Revision/ }).count()).toBe(0);
@@ -67,9 +67,20 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(page, "Sign in again").click();
     await page.getByLabel("Token").fill(await site.api.principal([editing("open/")], "next"));
     await button(page, "Sign in").click();
-    await see(page, /HTTP 403/);
+    await see(page, "Cannot read the key:");
     expect(await button(page, "Download").count()).toBe(0);
     expect(await wasShown()).toBe(false);
+  });
+
+  test("says whose draft the next principal finds", async () => {
+    const page = await openAs("drafter", "config/open/k");
+    await button(page, "Edit").click();
+    await value(page).fill("7");
+    await button(page, "Add to draft").click();
+    unwrap(await admin.identity.revokeToken("drafter"));
+    await page.getByLabel("Token").fill(await site.api.principal([editing("open/")], "heir"));
+    await button(page, "Sign in").click();
+    await see(page, "The unsaved edits in this tab are those of drafter.");
   });
 
   test("masks the editor and its conflict, and hides both when access ends", async () => {

@@ -242,7 +242,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
       "sum/text a\nb\nc",
     ];
     await expectLines(page, lines);
-    expect(await page.locator(".change-verb").first().textContent()).toBe("raised");
+    expect(await page.locator(".change-verb").first().textContent()).toBe("advanced");
 
     const last = new Date((await read("sum/pool")).updatedAt);
     const local = new Date(last.getTime() - last.getTimezoneOffset() * 60_000).toISOString();

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../kit/api/guarded-api.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { loseResponses } from "./slow-node.ts";
 
 describe.skipIf(!hasBrowser)("the console's jobs", () => {
   let site: TestConsole;
@@ -35,6 +36,16 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
       )
       .toEqual(expected);
   const any = expect.any(String);
+
+  test("triggers one run if the first response was lost", async () => {
+    await run("lost/job", 1);
+    const page = await site.open("admin", "jobs/lost/job");
+    await button(page, "Trigger").click();
+    await loseResponses(page, /\/trigger/, () => button(page, "Trigger run").click());
+    await button(page, "Trigger run").click();
+    await page.getByText("Requested a run.").waitFor();
+    expect((await send("GET", "lost/job", "")).requests).toHaveLength(1);
+  });
 
   test("lists a failing job, shows its error as text, and retries and removes it by keyboard", async () => {
     const name = `shop/${hostile}?#%`;
@@ -202,7 +213,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await begin("moving", 2);
     await page.locator("table").getByText("succeeded").waitFor();
     await button(page.getByRole("dialog"), "Cancel run").click();
-    await page.getByText("Nothing was written").waitFor();
+    await page.getByText("This was not sent").waitFor();
     expect((await send("GET", "moving", "")).runs[0]).toMatchObject({
       tick: 2,
       outcome: "running",
@@ -227,7 +238,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await button(page, "Cancel run").click();
     await send("POST", "harmful", "/trigger", {});
     await submit(page, "Cancel run");
-    await seeInDialog(page, "Nothing was written: another run was requested meanwhile.");
+    await seeInDialog(page, "This was not sent: another run was requested meanwhile.");
     await button(page, "Keep run").click();
 
     await page.getByText("1 run waits").waitFor();
@@ -255,7 +266,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     };
     const { fence } = await begin("eager", await openWithdraw());
     await submit(page, "Withdraw request");
-    await seeInDialog(page, "Nothing was written: this run has started meanwhile.");
+    await seeInDialog(page, "This was not sent: this run has started meanwhile.");
     const finished = await send("POST", "eager", "/finish", { fence, outcome: "succeeded" });
     expect(finished).toMatchObject({ outcome: "succeeded" });
     await submit(page, "Cancel");
@@ -288,7 +299,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
       await button(page, opener).click();
       await pauseAgain();
       await submit(page, action);
-      await seeInDialog(page, "Nothing was written: cy has paused the job meanwhile.");
+      await seeInDialog(page, "This was not sent: cy has paused the job meanwhile.");
       await submit(page, "Cancel");
     }
     expect(await send("GET", "shared", "")).toMatchObject({ paused: { by: "cy" }, requests: [] });

@@ -144,7 +144,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await page.getByRole("link", { name: "See past rollouts" }).click();
     await expect
       .poll(() => page.locator(".change-verb").allTextContents())
-      .toEqual(["aborted", "rollout", "aborted", "raised", "rollout", "rollout"]);
+      .toEqual(["aborted", "rollout", "aborted", "advanced", "rollout", "rollout"]);
   });
 
   test("starts a rollout on a key's page with every digit, and warns that an edit cancels it", async () => {

@@ -23,3 +23,16 @@ export async function holdWrites(page: Page, path: RegExp) {
     },
   };
 }
+
+/** The node applies the writes to `path` that `act` causes, but the page gives up without an answer. */
+export async function loseResponses(page: Page, path: RegExp, act: () => Promise<unknown>) {
+  let isLosing = true;
+  await page.route(path, async (route) => {
+    if (!isLosing || route.request().method() === "GET") return route.continue();
+    await route.fetch();
+    await route.abort();
+  });
+  await act();
+  await page.getByText("may or may not have been applied").waitFor();
+  isLosing = false;
+}

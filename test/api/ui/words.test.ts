@@ -113,7 +113,7 @@ nodejs_eventloop_lag_p99_seconds 0.012`;
 
 test("of a write whose outcome is unknown, the page does not say that nothing was written", () => {
   expect(failedWrite({ code: "outcome_unknown", detail: "No answer." })).toBe(
-    "The write may or may not have been applied: No answer.",
+    "The write may or may not have been applied: the cluster did not answer.",
   );
   expect(failedWrite({ code: "no_leader", detail: "Nobody leads." })).toBe(
     "Nothing was written: Nobody leads.",

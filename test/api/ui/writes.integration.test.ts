@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, startConsole, type TestConsole } from "./console.ts";
-import { holdWrites } from "./slow-node.ts";
+import { holdWrites, loseResponses } from "./slow-node.ts";
 
 const button = (scope, name: string) => scope.getByRole("button", { name, exact: true });
 const see = (scope, text: string | RegExp) => scope.getByText(text).first().waitFor();
@@ -211,18 +211,23 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("finds out that a save whose response was lost has been applied", async () => {
     await site.put("lost/k", "1");
     const page = await site.open("ann", "config/lost/k");
-    const path = /\/v1\/config\//;
-    await page.route(path, async (route) => {
-      if (route.request().method() === "GET") return route.continue();
-      await route.fetch();
-      await route.abort();
-    });
-    await edit(page, "2", "Save");
-    await see(page, "may or may not have been applied");
-    await page.unrouteAll({ behavior: "wait" });
+    await loseResponses(page, /\/v1\/config\//, () => edit(page, "2", "Save"));
     await button(page, "Save").click();
     await see(page, "Saved.");
     expect(unwrap(await admin.config.get("lost/k"))).toMatchObject({ value: 2, version: 2 });
+  });
+
+  test("repeats a raise whose response was lost without raising twice, or denying the first", async () => {
+    await site.put("lost/flag", "1");
+    const steps = [5, 20].map((percent) => ({ percent, forMs: 3_600_000 }));
+    unwrap(await admin.config.rollouts.start("lost/flag", 2, { steps }));
+    const page = await site.open("ann", "rollouts/lost/");
+    await button(page, "Raise").click();
+    await loseResponses(page, /\/raise/, () => confirm(page, "Raise"));
+    await checkLooks(page, "unanswered");
+    await confirm(page, "Raise");
+    await see(page, "Raised the rollout of lost/flag to 20%.");
+    expect(unwrap(await admin.config.get("lost/flag")).version).toBe(3);
   });
 
   test("keeps a draft together, through a network cut, and lets one change be removed", async () => {
