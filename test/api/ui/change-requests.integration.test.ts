@@ -193,7 +193,7 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
     await page.locator("input:invalid:focus").fill(hostile);
     await checkLooks(page, "override");
     await button(page, "Override and save").click();
-    await page.getByText("Saved.").waitFor();
+    await page.getByText("Saved.", { exact: true }).waitFor();
     expect(unwrap(await dee.config.get("hot/pool"))).toMatchObject({
       value: 5,
       override: { reason: hostile },

@@ -263,7 +263,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
     await cluster.nodes[0].kill();
     await put("prod/web/elected", true);
     await button(page, "Save").click();
-    await see(page, "Saved.");
+    await see(page, /^Saved\.$/);
     expect(await stored("prod/web/pool")).toBe('{"size":2}');
   });
 });

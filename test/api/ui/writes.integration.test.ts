@@ -94,7 +94,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await confirm(page, "Preview");
     await see(page, "Save 4 changes?");
     await confirm(page, "Save");
-    await see(page, "Saved.");
+    await see(page, /^Saved\.$/);
     const stored = ["ON", "POOL", "ZIP", "NEW"].map((name) => site.get(`typed/${name}`));
     expect(await Promise.all(stored)).toEqual(["false", "60", '"2"', '"3"']);
   });
@@ -112,7 +112,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await confirm(page, "Save");
     await agreement.and(page.locator(":focus")).check();
     await confirm(page, "Save");
-    await see(page, "Saved.");
+    await see(page, /^Saved\.$/);
     expect(await site.get("_policies/weak/")).toBe('{"keysMax":5}');
   });
 
@@ -151,7 +151,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(page, "Keep my value").click();
     await name.fill("named/free");
     await button(page, "Save").click();
-    await see(page, "Saved.");
+    await see(page, /^Saved\.$/);
     expect([await site.get("named/taken"), await site.get("named/free")]).toEqual(["1", "2"]);
   });
 
@@ -163,7 +163,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(ann, "Edit").click();
     await value(ann).fill('{"hosts":["a","ann"],"size":1}');
     await edit(bob, '{"hosts":["a","bob"],"size":2}', "Save");
-    await see(bob, "Saved.");
+    await see(bob, /^Saved\.$/);
     await button(ann, "Save").click();
     await see(ann, "You both changed .hosts.");
     await checkLooks(ann, "conflict-list");
@@ -174,7 +174,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(ann, "Merge my changes").click();
     await see(ann, /This overwrites the change to \.hosts in revision \d+\./);
     await button(ann, "Overwrite").click();
-    await see(ann, "Saved.");
+    await see(ann, /^Saved\.$/);
     expect(JSON.parse(await site.get("both/k"))).toEqual({ hosts: ["a", "ann"], size: 2 });
   });
 
@@ -213,7 +213,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const page = await site.open("ann", "config/lost/k");
     await loseResponses(page, /\/v1\/config\//, () => edit(page, "2", "Save"));
     await button(page, "Save").click();
-    await see(page, "Saved.");
+    await see(page, /^Saved\.$/);
     expect(unwrap(await admin.config.get("lost/k"))).toMatchObject({ value: 2, version: 2 });
   });
 
