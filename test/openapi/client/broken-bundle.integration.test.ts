@@ -47,7 +47,10 @@ test.each([
       client.close();
     })();`;
     const stdin = { contents, resolveDir: projectRoot() };
-    await build({ stdin, bundle: true, platform: "node", alias: { bufferutil }, outfile: main });
+    // Node.js 26.10 lacks this function, which `ws` prefers to the addon.
+    const banner = { js: 'delete require("node:http").websocketMask;' };
+    const alias = { bufferutil };
+    await build({ stdin, banner, alias, bundle: true, platform: "node", outfile: main });
     expect(await new Running([], { main }).ended()).toEqual({
       status: 0,
       stdout: "dark\n",
