@@ -1,6 +1,6 @@
 /**
  * Builds the pages at `/docs` and `/sdk/`, from the repository root:
- * `tsx api/ui/references/build.ts dist/references`.
+ * `node api/ui/references/build.ts dist/references`.
  */
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
