@@ -18,11 +18,8 @@ export type Call = Schemas["SocketCall"];
 
 type CallMessage = {
   readonly token: string | undefined;
-  readonly calls: readonly {
-    readonly id: number;
-    readonly unchecked: Fields;
-    readonly checked: Result<Call, Problem>;
-  }[];
+  readonly calls: readonly (Fields & { readonly id: number })[];
+  readonly check: (call: Fields) => Result<Call, Problem>;
   readonly cancel: readonly number[];
 };
 
@@ -53,7 +50,7 @@ export function compileCallParser(contract: Contract): (text: unknown) => CallMe
   };
 
   return (text) => {
-    if (typeof text !== "string" || hasLoneSurrogate(text)) return undefined;
+    if (typeof text !== "string" || !text.isWellFormed()) return undefined;
     const emptied = withoutDeepValues(text);
     const parsed = emptied === undefined ? parseShallow(text) : parseParts(emptied, nestingMax + 1);
     if (!parsed.ok) return undefined;
@@ -69,11 +66,7 @@ export function compileCallParser(contract: Contract): (text: unknown) => CallMe
       return callOf(call, emptied !== undefined);
     };
     noteSpelling(body, emptied ?? text, nestingMax);
-    return {
-      token,
-      cancel,
-      calls: calls.map((call) => ({ id: call.id, unchecked: call, checked: check(call) })),
-    };
+    return { token, cancel, calls, check };
   };
 }
 

@@ -34,19 +34,23 @@ export class Outbox {
   }
 
   /** Whether a result may be added. That of a write that has succeeded is small, and always may. */
-  fits({ body }: Reply, isRead: boolean): boolean {
+  fits(bytes: number, isRead: boolean): boolean {
     const { calls, responses } = this.#context.limits;
-    const bytes = Buffer.byteLength(body);
     const bytesMax = this.#socket.writer.hasBudget ? calls.unsentBytesMax : responses.smallBytesMax;
     return bytes <= calls.answerBytesMax && (!isRead || this.#bytes + bytes <= bytesMax);
   }
 
-  answer(id: number, { status, body }: Reply, notifies = false): void {
+  answer(
+    id: number,
+    { status, body }: Reply,
+    notifies = false,
+    bodyBytes = Buffer.byteLength(body),
+  ): void {
     const flag = notifies ? '"notifies":true,' : "";
     const json = String(body);
     const text = `{"id":${id},${flag}"status":${status},"body":${json}}`;
     // All but the body is ASCII. Measuring the whole text would make V8 copy it.
-    const bytes = text.length - json.length + Buffer.byteLength(json) + 1;
+    const bytes = text.length - json.length + bodyBytes + 1;
     const last = this.#messages.at(-1);
     if (last === undefined) this.#window = this.#currentWindow();
     if (last === undefined || last.bytes + bytes > this.#context.limits.calls.answerBytesMax)

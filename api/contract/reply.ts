@@ -1,4 +1,5 @@
 import type { Result } from "../../src/base/result.ts";
+import type { LeaseId } from "../../src/service/service.ts";
 
 /** A finite body that is generated while it is sent. */
 export type BodyParts = {
@@ -26,6 +27,8 @@ export type Reply = {
   readonly status: number;
   readonly headers: readonly string[];
   readonly body: string | Uint8Array;
+  /** The lease of a grant or a renewal. A socket that receives the reply gets its lock notices. */
+  readonly leaseId?: LeaseId | undefined;
   /** The Content-Security-Policy of a page. The default policy allows nothing. */
   readonly pagePolicy?: "ui" | "viewer" | "sdk";
   /** The rest of the body, after `body`. */

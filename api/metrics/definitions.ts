@@ -119,7 +119,7 @@ export const metricGroups = {
     ),
   },
   Watches: {
-    keyhold_watches: gauge("Open watches, including one for the lock notices of all sockets"),
+    keyhold_watches: gauge("Open watches"),
     keyhold_watch_sockets: gauge("Connected Socket.IO clients"),
     keyhold_watch_sending_bytes: gauge(
       "Bytes buffered for Socket.IO clients that have not read them",

@@ -157,17 +157,18 @@ export function fail(error: CallError, context: RouteContext): Result<never, Pro
   return err(serviceProblem(error));
 }
 
-type JsonOptions = { readonly status?: number; readonly headers?: readonly string[] };
+type JsonOptions = Partial<Pick<Reply, "status" | "headers" | "leaseId">>;
 
 /** A response whose body is already serialized. The compiler cannot check its fields. */
 export function jsonText(
   body: string,
-  { status = 200, headers }: JsonOptions = {},
+  { status = 200, headers, leaseId }: JsonOptions = {},
 ): Result<Reply, never> {
   return ok({
     status,
     headers: headers === undefined ? jsonHeaders : jsonHeaders.concat(headers),
     body,
+    leaseId,
   });
 }
 

@@ -135,7 +135,7 @@ function acquiredJson(
   if (names !== undefined) return setJson(names, { ...result, fences }, context);
   const { storeId } = context.service.position();
   const remainingMs = context.service.remainingMs(leaseId, [{ name, fence }]);
-  return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count });
+  return json({ name, fence, storeId, leaseId, ttlMs, remainingMs, ticket, count }, { leaseId });
 }
 
 /** Acquires a set of locks. `wait` executes one that may queue, in the way of a single lock. */
@@ -177,7 +177,10 @@ function setJson(
   const locks = names.map((name, index) => ({ name, fence: at(fences, index) }));
   const remainingMs = service.remainingMs(leaseId, locks);
   const { storeId } = service.position();
-  return json({ locks, storeId, leaseId, ttlMs, remainingMs, ticket: ticket ?? undefined });
+  return json(
+    { locks, storeId, leaseId, ttlMs, remainingMs, ticket: ticket ?? undefined },
+    { leaseId },
+  );
 }
 
 /** Releases a lock. */

@@ -48,8 +48,8 @@ export type CallSession = {
   /** From the last valid token that the client sent. */
   readonly caller: Caller;
   greeting(): NonNullable<Schemas["Hello"]["calls"]>;
-  /** Notes the arrival of a message. Returns the task that handles it, which never rejects. */
-  receive(message: unknown): () => Promise<void>;
+  /** Notes the arrival of a message. Returns the task that handles it, which never throws. */
+  receive(message: unknown): () => void;
   /** The kernel has taken all output. */
   onWriterIdle(): void;
   /** Ends long polls and rejects later calls. Calls `onDrained` when every call has its answer. */

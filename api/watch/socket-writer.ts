@@ -84,7 +84,8 @@ export class SocketWriter {
   sendRequested(event: string, json: string): void {
     if (this.#closed) return;
     this.#options.channel.emit(event, json);
-    this.#count(Buffer.byteLength(json));
+    // Measuring the text would make V8 copy it, and nothing is counted if the kernel has taken it.
+    this.#count(this.#options.channel.idle() ? 0 : Buffer.byteLength(json));
   }
 
   /** Joins the messages of the current tick into one write. */

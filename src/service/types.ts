@@ -358,6 +358,14 @@ export type SnapshotPage = {
   readonly done: boolean;
 };
 
+/** Its functions run during apply, so they must do little, and must not call back to write. */
+export type ChangeListener = {
+  /** The changes of one entry. */
+  readonly onBatches: (batches: readonly ChangeBatch[]) => void;
+  /** A snapshot has replaced the state, so some changes were never reported. */
+  readonly onStateReplaced: () => void;
+};
+
 /**
  * What the API, or a program that embeds a node, can request from it.
  *
@@ -446,6 +454,8 @@ export interface KeyholdService {
    * Returns a function that cancels it, or undefined if this node's store has been replaced.
    */
   watchJob(name: string, onChange: () => void): (() => void) | undefined;
+  /** Reports every change as it is applied. Checks no permission. The result cancels it. */
+  listen(listener: ChangeListener): () => void;
   /**
    * Narrows `targets` to what the caller may read. Fails if nothing is left of one. A result longer
    * than `targetsMax` is incomplete.

@@ -132,7 +132,7 @@ describe("lock notices", () => {
   );
 
   test("are left out at the limit, toward which ended leases do not count", async () => {
-    const { call, rest, pass, socket, near } = await start({ watch: { leasesPerSocketMax: 1 } });
+    const { call, rest, pass } = await start({ watch: { leasesPerSocketMax: 1 } });
     const first = { ...acquire("a"), idempotencyKey: "first" };
     expect((await call(first)).notifies).toBe(true);
     const { status, notifies } = await call(acquire("b"));
@@ -142,9 +142,6 @@ describe("lock notices", () => {
     await rest("DELETE", "locks/b/holder");
     await pass(200);
     expect((await call(acquire("c"))).notifies).toBe(true);
-    socket.close();
-    await pass(100);
-    expect(near.process.service.status().watches).toBe(0);
   });
 });
 

@@ -107,7 +107,7 @@ export function readsOnly({ operation }: AnyOperation): boolean {
   return socketOperations[operation].readsOnly;
 }
 
-type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & {
+export type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWanted">> & {
   readonly isPatient: boolean;
   /** Called only for an operation that is audited. */
   readonly origin: () => Origin;
@@ -118,21 +118,27 @@ type OperationCall = Required<Pick<ReadOptions, "caller" | "timeoutMs" | "isWant
   readonly onRead?: (() => void) | undefined;
 };
 
-/** Returns the result that a single request would get. Never rejects. */
-export async function executeOperation(
+/** Calls `settle` once, in a later microtask, with the result that a single request would get. */
+export function executeOperation(
   operation: AnyOperation,
   call: OperationCall,
   context: OperationContext,
-): Promise<RouteResult> {
-  try {
-    const result = await dispatch(operation, call, context);
+  settle: (result: RouteResult) => void,
+): void {
+  const finish = (result: RouteResult): void => {
     if (!result.ok) noteIfRejected(context.service, problems[result.error.code].status, operation);
-    return result;
-  } catch (error) {
+    settle(result);
+  };
+  const failed = (error: unknown): void => {
     const fields = { err: error, route: operation.operation, traceId: call.traceId() };
     context.logger.error(fields, "operation failed");
     context.onInternalError(error);
-    return err(internalProblem());
+    settle(err(internalProblem()));
+  };
+  try {
+    dispatch(operation, call, context).then(finish, failed);
+  } catch (error) {
+    void Promise.resolve(error).then(failed);
   }
 }
 

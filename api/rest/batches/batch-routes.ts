@@ -197,7 +197,9 @@ export class BatchResults {
       origin: () => originOf(response.req, this.#context),
       traceId: () => traceIdOf(response.req),
     };
-    const result = await executeOperation(operation, call, this.#context);
+    const result = await new Promise<RouteResult>((settle) =>
+      executeOperation(operation, call, this.#context, settle),
+    );
     if (!isRead) return this.text(result);
     // Concurrent reads may have reached the limit in the meantime.
     if (!this.#isWithinLimit) return this.text(this.#limitError());

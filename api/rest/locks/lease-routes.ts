@@ -82,7 +82,7 @@ export async function renew(
   );
   if (!renewed.ok) return fail(renewed.error, context);
   const renewal = at(renewed.value.renewals, 0);
-  if (renewal.ttlMs !== null) return json({ ...renewal, ttlMs: renewal.ttlMs });
+  if (renewal.ttlMs !== null) return json({ ...renewal, ttlMs: renewal.ttlMs }, { leaseId });
   return failForHolder({ kind: "leaseNotFound", leaseId }, { leaseId }, options.caller, context);
 }
 

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect } from "node:net";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { ownApi } from "../../kit/api/call-client.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";
@@ -431,18 +431,21 @@ describe("a watch that the node fails to read", () => {
       ok: true,
     });
   });
+});
 
-  test("of the node's own, for locks of leases, is opened anew", async () => {
+describe("a lock notice that the node fails to build", () => {
+  test("is logged, and later ones still arrive", async () => {
     const own = await startApi();
     try {
       const watcher = await client(own);
-      own.service.failNextWatch(new Error("unexpected"));
+      vi.spyOn(own.service, "breakOf").mockImplementationOnce(() => {
+        throw new Error("unexpected");
+      });
       const lease = await send(own, "POST", "/v1/leases", { body: { ttlMs: 60_000 } });
       const held = await send(own, "POST", "/v1/locks/first/acquire", {
         body: { leaseId: lease.body["leaseId"] },
       });
       await watcher.ask("lease:keepalive", { leaseIds: [lease.body["leaseId"]] });
-      // Each is a change that the node's watch selects; the first of them it fails to read.
       await send(own, "DELETE", "/v1/locks/first/holder");
       await send(own, "POST", "/v1/locks/second/acquire", {
         body: { leaseId: lease.body["leaseId"] },
@@ -451,6 +454,8 @@ describe("a watch that the node fails to read", () => {
       await watcher.until(() => watcher.of("lock:lost").length > 0);
       expect(held.status).toBe(200);
       expect(watcher.of("lock:lost").at(-1)).toMatchObject({ name: "second" });
+      const errors = own.logged.filter(({ level }) => level === "error");
+      expect(errors).toMatchObject([{ message: "a lock notice failed" }]);
     } finally {
       await own.stop();
     }

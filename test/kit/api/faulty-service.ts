@@ -175,6 +175,8 @@ export class FaultyService implements KeyholdService {
 
   watchJob: KeyholdService["watchJob"] = (name, onChange) => this.#service.watchJob(name, onChange);
 
+  listen: KeyholdService["listen"] = (listener) => this.#service.listen(listener);
+
   historyEpoch = () => this.#service.historyEpoch();
   position: KeyholdService["position"] = () => this.#service.position();
 

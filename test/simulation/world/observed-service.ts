@@ -36,6 +36,7 @@ export function observedService(service: KeyholdService, touched: () => void): K
         touched();
         onChange();
       }),
+    listen: (listener) => service.listen(listener),
     openSnapshot: (targets, options) => service.openSnapshot(targets, options),
     visibleTargets: (targets, options) => observed(service.visibleTargets(targets, options)),
     identify: (token, options) => observed(service.identify(token, options)),
