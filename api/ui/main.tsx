@@ -14,7 +14,7 @@ import {
 } from "./cluster.ts";
 import { callerChanges, earlierPrincipal } from "./design/caller.ts";
 import { Loading } from "./design/labels.tsx";
-import { lazy } from "./design/lazy.tsx";
+import { type Lazy, lazy } from "./design/lazy.tsx";
 import { isIdentified, mayRead, refreshSelf, viewDenial } from "./design/permitted.tsx";
 import { refreshSensitive } from "./design/sensitive.tsx";
 import { isUnreachable, leaderOf } from "./health.ts";
@@ -31,7 +31,7 @@ import "./design/person.tsx";
 import "./design/table.tsx";
 import "./keys/key-link.tsx";
 
-const parts: Readonly<Record<ViewName, preact.ComponentType>> = {
+const parts: Readonly<Record<ViewName, Lazy>> = {
   home: lazy(async () => (await import("./home/home-view.tsx")).HomeView),
   config: lazy(async () => (await import("./keys/keys-view.tsx")).KeysView),
   compare: lazy(async () => (await import("./compare-view.tsx")).CompareView),
@@ -145,6 +145,8 @@ function OutOfDate() {
 
 /** Polls what all views share, and only what the caller may read. */
 function followSession(): void {
+  // The view is rendered only after two reads, and its code takes two more round trips.
+  void parts[currentUrl.value.view].preload();
   repeat(periodMs, async () => {
     await refreshSelf();
     if (needsSignIn.value) return;

@@ -79,6 +79,24 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.unrouteAll({ behavior: "wait" });
   };
 
+  test("fetches a view's code without waiting for the policies", async () => {
+    const page = await site.open("ann", "config");
+    await button(page, "New key").waitFor();
+    const fresh = await page.context().newPage();
+    await fresh.addInitScript(
+      `Object.assign(sessionStorage, ${await page.evaluate("JSON.stringify(sessionStorage)")})`,
+    );
+    const code = fresh.waitForRequest(/keys-view-/);
+    await fresh.route("**/v1/identity/self", async (route) => {
+      await code;
+      await route.continue();
+    });
+    const first = fresh.waitForRequest(/keys-view-|\/v1\/policies/);
+    await fresh.goto(page.url());
+    expect((await first).url()).toContain("/ui/keys-view-");
+    await button(fresh, "New key").waitFor();
+  });
+
   test("lists a folder with values and marks, and searches names and values", async () => {
     await site.put("shop/db/host", '"db-77"');
     await site.put("shop/db/pool", '{"size":20,"idle":5}');
