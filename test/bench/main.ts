@@ -23,6 +23,7 @@ import { runRecovery, troubleNames } from "./recovery/recovery.ts";
 import { runRegressions } from "./regressions/regressions.ts";
 import { runSizes } from "./sizes.ts";
 import { runSizing } from "./sizing.ts";
+import { runTools } from "./tools.ts";
 import { workNames } from "./work.ts";
 
 const count = (text: string): number => {
@@ -258,6 +259,15 @@ bench
   .option("--against <commit>", "also measure this release")
   .option("--cli <commit>", "use this release's CLI")
   .action(runCleanUps);
+
+bench
+  .command("tools")
+  .description("the time of CLI calls, of a live config's start and of the console's first page")
+  .option("--small <count>", "keys in the small folder", count, 20)
+  .option("--large <count>", "keys in the large folder", count, 10_000)
+  .option("--runs <count>", "of each; the median and the range are printed", count, 5)
+  .option("--build <name>", "keyhold, a release's commit or a built checkout", "keyhold")
+  .action(runTools);
 
 bench
   .command("memory")
