@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 const button = (scope, name: string) => scope.getByRole("button", { name, exact: true });
 const see = (scope, text: string | RegExp) => scope.getByText(text).first().waitFor();
@@ -89,7 +90,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await button(page.locator("form.editor"), "Reveal vault/password").waitFor();
     expect(await value(page).count()).toBe(0);
     await checkLooks(page, "masked-editor");
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await value(page).fill("mine");
     await button(page, "Hide vault/password").click();
 

@@ -3,6 +3,7 @@ import { sendAs } from "../../kit/api/guarded-api.ts";
 import { until } from "../../kit/until.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 describe.skipIf(!hasBrowser)("activity in the console", () => {
   let site: TestConsole;
@@ -18,7 +19,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
   afterAll(() => site?.stop());
 
   const button = (scope, name: string | RegExp) => scope.getByRole("button", { name, exact: true });
-  const confirm = (page, name: string) => button(page.getByRole("dialog"), name).press("Enter");
+  const confirm = (page, name: string) => press(button(page.getByRole("dialog"), name), "Enter");
   const expectLines = (page, lines: readonly string[]) =>
     expect
       .poll(async () =>
@@ -58,17 +59,15 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
       "admin",
     ]);
     await page.getByText(hostile, { exact: true }).waitFor();
-    await button(page, /^Diff of shop\/pool/)
-      .first()
-      .press("Enter");
+    await press(button(page, /^Diff of shop\/pool/).first(), "Enter");
     await page.locator("ins").getByText("12345678901234567891").waitFor();
     await checkLooks(page, "activity");
 
     await page.getByLabel("Author").fill(hostile);
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByText("No change matches").waitFor();
     await page.getByLabel("Author").fill("carol");
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await expectLines(page, [deleted, created]);
     await page.getByLabel("Kind").selectOption("deleted");
     await expectLines(page, [deleted]);
@@ -76,14 +75,14 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await page.getByLabel("Time").selectOption("range");
     await page.getByLabel("From").fill("2001-01-01T00:00");
     await page.getByLabel("Until").fill("2001-01-02T00:00");
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByText("No change matches").waitFor();
     await page.goBack();
 
-    await button(page, `Restore ${odd}`).press("Enter");
+    await press(button(page, `Restore ${odd}`), "Enter");
     await page.getByRole("dialog").getByLabel("Comment").fill(hostile);
     expect(await site.get(odd)).toBeUndefined();
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.locator(":focus").getByText(`Restored ${odd}`).waitFor();
     expect(await read(odd)).toMatchObject({ value: hostile, author: "ann", comment: hostile });
   });
@@ -113,7 +112,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
       await dialog.getByLabel("Point in time").fill(local.replace(/:00$/, ""));
       await confirm(page, "Preview");
     };
-    await button(page, "Roll back to a time").press("Enter");
+    await press(button(page, "Roll back to a time"), "Enter");
     await preview(hostile, goodMs);
     await dialog.getByText(`${hostile} was not set then`).waitFor();
     await preview("time/", goodMs + 86_400_000);
@@ -138,7 +137,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     );
     expect(values).toEqual(['"good"', JSON.stringify(hostile), undefined, '"bad"']);
 
-    await button(page, "Roll back to a time").press("Enter");
+    await press(button(page, "Roll back to a time"), "Enter");
     await preview("time-key", goodMs);
     await dialog.getByText('"good"').waitFor();
     await confirm(page, "Roll back");
@@ -204,18 +203,18 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     for (let value = 0; value < 5; value++) await writeMany(value);
     const page = await site.open("admin", "activity/many/");
     const revisions = page.getByRole("article");
-    await button(page, "Show older changes").press("Enter");
+    await press(button(page, "Show older changes"), "Enter");
     await revisions.nth(4).waitFor();
-    await button(revisions.first(), "Show 44 more").press("Enter");
+    await press(button(revisions.first(), "Show 44 more"), "Enter");
     await revisions.first().getByText("many/9 3 → 4").waitFor();
 
-    await button(page, "Pause updates").press("Enter");
+    await press(button(page, "Pause updates"), "Enter");
     const running = await site.open("admin", "activity/many/");
     await running.getByText("3 → 4").first().waitFor();
     await writeMany(5);
     await running.getByText("4 → 5").first().waitFor();
     expect(await revisions.count()).toBe(5);
-    await button(page, "Resume updates").press("Enter");
+    await press(button(page, "Resume updates"), "Enter");
     await revisions.nth(5).waitFor();
 
     await page.getByLabel("Kind").selectOption("locks");
@@ -248,7 +247,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     const local = new Date(last.getTime() - last.getTimezoneOffset() * 60_000).toISOString();
     await page.getByLabel("Time").selectOption("range");
     await page.getByLabel("Until").fill(local.slice(0, 19).replace(/:00$/, ""));
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.waitForURL(/until=.*\.999Z/);
     await expectLines(page, lines);
   });

@@ -8,6 +8,7 @@ import { TestCluster } from "../../kit/test-cluster.ts";
 import { transcript } from "../../kit/transcript.ts";
 import { hasBrowser, openPage, startBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 const button = (scope, name: string) => scope.getByRole("button", { name, exact: true });
 const dialog = (page: Page) => page.getByRole("dialog");
@@ -138,9 +139,9 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
         await keyboard.press("Tab");
       }
     };
-    const activate = async (target, key = "Enter") => {
+    const activate = async (target, key: "Enter" | "Space" = "Enter") => {
       await tabTo(target);
-      await keyboard.press(key);
+      await press(page, key);
     };
     const type = async (label: string, text: string) => {
       await tabTo(field(page, label));
@@ -165,14 +166,16 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await activate(button(page, "New principal"));
     await type("Name", "invoices");
     await activate(field(page, "billing"), "Space");
-    await type("Lease quota", "5\n");
+    await type("Lease quota", "5");
+    await press(page, "Enter");
     await see(row(page, "invoices"), "0 of 5");
     await checkLooks(page, "admin-principals");
 
     await visit("Tokens");
     await activate(button(page, "New token"));
     await type("Principal", "invoices");
-    await type("Label (optional)", `${hostile}\n`);
+    await type("Label (optional)", hostile);
+    await press(page, "Enter");
     const secret = page.getByLabel("It is shown only once");
     await tabTo(secret);
     const token = await secret.inputValue();

@@ -3,6 +3,7 @@ import { sendAs } from "../../kit/api/guarded-api.ts";
 import { page as listOf, liveNumbers, rejecting, row } from "../../src/cli/clients/kit.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 describe.skipIf(!hasBrowser)("clients in the console", () => {
   let site: TestConsole;
@@ -44,7 +45,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await see(clientsIn(page), "1 client has received this value.");
     await checkLooks(page, "key-clients");
 
-    await page.getByRole("link", { name: "See the clients" }).press("Enter");
+    await press(page.getByRole("link", { name: "See the clients" }), "Enter");
     await expect.poll(() => rowsOf(page).count(), { timeout: 10_000 }).toBe(2);
     await see(rowsOf(page).first(), "shop/size: keeps its last valid value");
     expect(await page.getByRole("columnheader", { name: "Principal" }).count()).toBe(0);

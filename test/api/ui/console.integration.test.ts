@@ -5,6 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { projectRoot } from "../../kit/project-root.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 test.each([
   "home",
@@ -188,7 +189,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("edits JSON as YAML by keyboard, creates a string, and checks YAML text and keeps its line endings", async () => {
     await site.put("edit/pool", '{"id":12345678901234567890,"ratio":1.10}');
     const page = await site.open("ann", "config/edit/pool");
-    await button(page, "Edit").press("Enter");
+    await press(button(page, "Edit"), "Enter");
     await page.getByLabel("Type").selectOption("yaml");
     await page.getByText("ratio: 1.10").waitFor();
     await page.getByLabel("Type").press("Tab");
@@ -197,7 +198,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.keyboard.type("path: /1");
     await page.keyboard.press("Escape");
     await checkLooks(page, "yaml");
-    await page.keyboard.press("Control+Enter");
+    await press(page, "Control+Enter");
     await page.getByText("Saved.", { exact: true }).waitFor();
     expect(await site.get("edit/pool")).toBe(
       '{"id":12345678901234567890,"ratio":1.10,"path":"/1"}',
@@ -240,22 +241,22 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await site.put("focus/size", "1");
     const page = await site.open("ann", "config/focus/size");
     for (const [index, action] of ["Save", "Cancel", "Add to draft"].entries()) {
-      await button(page, "Edit").press("Enter");
+      await press(button(page, "Edit"), "Enter");
       await value(page).fill(String(index + 2));
-      await button(page, action).press("Enter");
-      if (action === "Cancel") await button(page, "Discard").press("Enter");
+      await press(button(page, action), "Enter");
+      if (action === "Cancel") await press(button(page, "Discard"), "Enter");
       await button(page, "Edit").and(page.locator(":focus")).waitFor();
     }
 
-    await button(page, "Review draft").press("Enter");
+    await press(button(page, "Review draft"), "Enter");
     await confirm(page, "Save");
     await page.locator("main:focus").waitFor();
 
     await page.getByRole("link", { name: "focus/", exact: true }).click();
-    await button(page, "New key").press("Enter");
+    await press(button(page, "New key"), "Enter");
     await page.getByLabel("Key", { exact: true }).fill("focus/new");
     await value(page).fill("1");
-    await button(page, "Save").press("Enter");
+    await press(button(page, "Save"), "Enter");
     await page.getByTestId("value").waitFor();
     await page.locator("main:focus-within").waitFor();
   });
@@ -458,10 +459,10 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const page = await site.open("ann", "compare");
     await page.getByLabel("Source prefix").fill("a/");
     await page.getByLabel("Target prefix").fill("b/");
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByText("4 differences, 1 equal key").waitFor();
     for (const name of ["id", "new", "extra"])
-      await page.getByRole("checkbox", { name }).press("Space");
+      await press(page.getByRole("checkbox", { name }), "Space");
     await checkLooks(page, "compare");
     await button(page, "Copy 3 selected").click();
     await page.getByText("Saving cancels the rollout of b/id, which is at 10%").waitFor();

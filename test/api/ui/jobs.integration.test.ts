@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../kit/api/guarded-api.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 import { loseResponses } from "./slow-node.ts";
 
 describe.skipIf(!hasBrowser)("the console's jobs", () => {
@@ -67,13 +68,13 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     ]);
     await checkLooks(page, "jobs");
 
-    await page.getByRole("link", { name, exact: true }).press("Enter");
+    await press(page.getByRole("link", { name, exact: true }), "Enter");
     await expectRows(page, "Last runs", [
       ["2", `failed${hostile}`, any, any, "web-1", "Retry"],
       ["1", "succeeded", any, any, "web-1", ""],
     ]);
-    await button(page, "Retry tick 2").press("Enter");
-    await button(page, "Request retry").press("Enter");
+    await press(button(page, "Retry tick 2"), "Enter");
+    await press(button(page, "Request retry"), "Enter");
     await expectRows(page, "Waiting runs", [
       ["2attempt 2", "by admin just now", "a scheduler", "Withdraw"],
     ]);
@@ -83,17 +84,17 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await run(name, 2);
     await page.getByText("healthy", { exact: true }).waitFor();
 
-    await button(page, "Remove").press("Enter");
+    await press(button(page, "Remove"), "Enter");
     await page.getByLabel("To confirm").fill(name);
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByText("There is no job with this name.").waitFor();
     expect(await send("GET", name, "")).toMatchObject({ code: "job_not_found" });
   });
 
   const confirm = async (page, opener: string, action: string, reason = "") => {
-    await button(page, opener).press("Enter");
+    await press(button(page, opener), "Enter");
     await page.getByLabel("Reason").fill(reason);
-    await button(page.getByRole("dialog"), action).press("Enter");
+    await press(button(page.getByRole("dialog"), action), "Enter");
     // The result takes the focus, and so would take the next key too.
     await page.locator("[role=status]:focus").waitFor();
   };

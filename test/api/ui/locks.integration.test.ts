@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../kit/api/guarded-api.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 describe.skipIf(!hasBrowser)("the console", () => {
   let site: TestConsole;
@@ -48,19 +49,19 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const page = await open("admin", "locks?q=stock/");
     await expectRows(page, "Locks", [[name, hostile, "orders", time, time, "1 waiting"]]);
     await checkLooks(page, "locks");
-    await link(page, name).press("Enter");
+    await press(link(page, name), "Enter");
     await expectRows(page, "Holders", [
       [hostile, "orders", first.leaseId, `${first.fence}`, time, time],
     ]);
     await expectRows(page, "Waiters", [["second", "billing", second.leaseId, "1", time, time]]);
 
-    await button(page, "Break").press("Enter");
+    await press(button(page, "Break"), "Enter");
     await page.getByLabel("Reason, for the audit log").waitFor();
     await page.keyboard.insertText(hostile);
     expect(await button(page, "Break lock").isDisabled()).toBe(true);
     await page.keyboard.press("Tab");
     await page.keyboard.insertText(name);
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await expectRows(page, "Holders", [["second", "billing", second.leaseId, any, time, time]]);
     await expectRows(page, "Recently ended", [
       [hostile, `${first.fence}`, "–", time, any, `Broken: ${hostile}`],
@@ -104,7 +105,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const page = await open("admin", "locks/report");
     await button(page, "Request release").click();
     await page.getByLabel("Reason, for the holders").fill(hostile);
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByText("Requested the release").waitFor();
     const { holders } = await send("admin", "GET", "/v1/locks/report");
     expect(holders.map(({ releaseAsked }) => releaseAsked.reason)).toEqual([hostile, hostile]);
@@ -205,12 +206,21 @@ describe.skipIf(!hasBrowser)("the console", () => {
       .poll(() => row.locator("th, td").allTextContents())
       .toEqual([leaseId, hostile, "orders", "Key alive", time, "Revoke"]);
     await checkLooks(page, "leases");
-    await button(page, `Revoke ${leaseId}`).press("Enter");
+    await press(button(page, `Revoke ${leaseId}`), "Enter");
     await link(page.getByRole("dialog"), "alive").waitFor();
     await page.keyboard.press("Escape");
     expect(await site.get("alive")).toBe('{"up":true}');
-    await button(page, `Revoke ${leaseId}`).press("Enter");
-    await button(page.getByRole("dialog"), "Revoke").press("Enter");
+
+    const preview = Promise.withResolvers<void>();
+    await page.route(`**/v1/leases/${leaseId}`, async (route) => {
+      await preview.promise;
+      await route.continue();
+    });
+    await press(button(page, `Revoke ${leaseId}`), "Enter");
+    const revoke = button(page.getByRole("dialog"), "Revoke");
+    expect(await revoke.isDisabled()).toBe(true);
+    preview.resolve();
+    await press(revoke, "Enter");
     await page.getByText(`Revoked ${leaseId}.`).waitFor();
     expect(await site.get("alive")).toBeUndefined();
     await auditor.getByText("This lease has ended").waitFor();
@@ -245,7 +255,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expect.poll(shown, { timeout: 10_000 }).toEqual(["dir/", ...names.slice(2, -1)]);
     await site.put("paged/a", "1");
     await expect.poll(shown, { timeout: 10_000 }).toEqual(["dir/", "a", ...names.slice(2, -2)]);
-    await button(page, "Next page").press("Enter");
+    await press(button(page, "Next page"), "Enter");
     await expect.poll(shown, { timeout: 10_000 }).toEqual(names.slice(-2));
     expect(page.url()).toContain("#config/paged/?after=paged%2Fk197");
     await page.getByLabel("Search names and values").fill("k100");
@@ -277,9 +287,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expectView("Keys");
     await page.setViewportSize({ width: 390, height: 800 });
     expect(await link(page, "Locks").isVisible()).toBe(false);
-    await button(page, "Menu").press("Enter");
+    await press(button(page, "Menu"), "Enter");
     for (let tabs = 0; tabs < 3; tabs++) await page.keyboard.press("Tab");
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await expectView("Compare");
     await expect.poll(() => page.title()).toBe("Compare · Keyhold");
     expect([

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../kit/api/guarded-api.ts";
 import { hasBrowser } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
+import { press } from "./keyboard.ts";
 
 describe.skipIf(!hasBrowser)("rollouts in the console", () => {
   let site: TestConsole;
@@ -43,7 +44,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await site.put(key, '"classic"');
     const page = await site.open("ann", "rollouts/shop/");
     await page.getByText("No rollouts are in progress").waitFor();
-    await button(page, "Start a rollout").press("Enter");
+    await press(button(page, "Start a rollout"), "Enter");
     await focused(page)
       .and(page.getByLabel("Key", { exact: true }))
       .waitFor();
@@ -51,22 +52,22 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await page.getByRole("textbox", { name: /^Value/ }).fill(hostile);
     await page.getByLabel("Duration of step 2").fill("2");
     await page.getByLabel("Unit of step 2").press("h");
-    await button(page, "Add step").press("Enter");
+    await press(button(page, "Add step"), "Enter");
     await page.getByLabel("Percent of clients in step 3").fill("90");
-    await button(page, "Add label").press("Enter");
+    await press(button(page, "Add label"), "Enter");
     for (const label of ["Label 1 name", "Label 1 value", "Comment"])
       await page.getByLabel(label).fill(hostile);
     await page.getByLabel("Health key").fill(healthKey);
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByRole("alert").getByText("Nothing was written").waitFor();
     await checkLooks(page, "rollout-start");
 
     await site.put(healthKey, "true");
     await site.put(key, '"meanwhile"');
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await page.getByText("the key changed after you loaded it").waitFor();
     await page.getByText('"meanwhile"').waitFor();
-    await page.keyboard.press("Enter");
+    await press(page, "Enter");
     await focused(page).getByText(`Started the rollout of ${key}`).waitFor();
     expect(await read(key)).toMatchObject({
       value: "meanwhile",
@@ -100,13 +101,13 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await card.getByText(/50% of clients in (30|2\d) min/).waitFor();
     await checkLooks(page, "rollouts");
 
-    await button(card, "Promote").press("Enter");
+    await press(button(card, "Promote"), "Enter");
     await page.getByRole("dialog").getByText("All clients will use the new value").waitFor();
     await page.keyboard.press("Escape");
     await focused(page).and(button(card, "Promote")).waitFor();
     expect(await site.get(key)).toBe('"meanwhile"');
-    await page.keyboard.press("Enter");
-    await button(page.getByRole("dialog"), "Promote").press("Enter");
+    await press(page, "Enter");
+    await press(button(page.getByRole("dialog"), "Promote"), "Enter");
     await card.waitFor({ state: "detached" });
     expect(await site.get(key)).toBe(JSON.stringify(hostile));
   });
@@ -151,10 +152,10 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await site.put("page/id", "1");
     await site.put("_policies/page/", '{"commentRequired":true}');
     const page = await site.open("ann", "config/page/id");
-    await button(page, "Start a rollout").press("Enter");
+    await press(button(page, "Start a rollout"), "Enter");
     await focused(page).and(page.getByLabel("Value (JSON)")).waitFor();
-    await button(page, "Cancel").press("Enter");
-    await focused(page).and(button(page, "Start a rollout")).press("Enter");
+    await press(button(page, "Cancel"), "Enter");
+    await press(focused(page).and(button(page, "Start a rollout")), "Enter");
     await page.getByRole("textbox", { name: /^Value/ }).fill("12345678901234567891");
     await page.getByLabel("Comment (required)").fill("longer ids");
     await page.getByRole("link", { name: "All keys" }).click();
@@ -226,7 +227,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
     await button(dialog, "Review the current rollout").waitFor();
     await checkLooks(ann, "rollout-raise-stale");
     await button(dialog, "Review the current rollout").click();
-    await dialog.getByLabel("Percent of clients (now 20%)").press("Enter");
+    await press(dialog.getByLabel("Percent of clients (now 20%)"), "Enter");
     await focused(ann).getByText("Raised the rollout of raise/flag to 30%.").waitFor();
     expect(await read("raise/flag")).toMatchObject({
       value: "old",
