@@ -246,6 +246,8 @@ describe.skipIf(!hasBrowser)("the console", () => {
       await press(button(page, action), "Enter");
       if (action === "Cancel") await press(button(page, "Discard"), "Enter");
       await button(page, "Edit").and(page.locator(":focus")).waitFor();
+      // An edit that starts before the view has loaded the saved value would be in conflict with it.
+      await page.getByTestId("value").getByText("2", { exact: true }).waitFor();
     }
 
     await press(button(page, "Review draft"), "Enter");

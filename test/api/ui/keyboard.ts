@@ -15,6 +15,7 @@ const ignoring = {
  * lost if the console is still loading or writing.
  */
 export function press(target: Locator | Page, key: keyof typeof ignoring): Promise<void> {
-  const control = "keyboard" in target ? target.locator(":focus") : target;
+  // The host of a shadow root matches too, and comes before the element inside it.
+  const control = "keyboard" in target ? target.locator(":focus").last() : target;
   return control.and(control.page().locator(`:not(${ignoring[key]})`)).press(key);
 }
