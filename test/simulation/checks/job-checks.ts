@@ -164,7 +164,7 @@ export class JobAudit {
         this.counts["job.behind"]++;
         check(tick < job.highest && request?.kind !== "trigger", "is reported as behind");
       } else if (error.kind === "tickOfOldTrigger")
-        check(job.triggers.has(tick), "is taken for a trigger");
+        check(job.isReserved(tick), "is taken for a trigger");
       else if (error.kind === "jobBlocked") this.counts["job.blocked"]++;
       return;
     }

@@ -49,6 +49,12 @@ export class JobModel {
     return last.outcome ?? (last === this.current ? "running" : "interrupted");
   }
 
+  /** A number that ends in 1 is reserved between the first and the last trigger. */
+  isReserved(tick: number): boolean {
+    const [first, last] = [Math.min(...this.triggers), Math.max(...this.triggers)];
+    return tick % 10 === 1 && first <= tick && tick <= last;
+  }
+
   isDue({ dueAtMs, delayMs = 0, isInPause }: Request, nowMs: number): boolean {
     if (this.pausedAtMs !== null && !isInPause) return false;
     const hasClockGoneBack = dueAtMs - nowMs > 2 * delayMs;

@@ -72,7 +72,7 @@ function history(seed, clusterVersion) {
       run(make.finishJob("j", fences.at(-1), "succeeded"));
     }
   };
-  return { jobs, audit, fences, step, drain };
+  return { jobs, audit, fences, run, step, drain };
 }
 
 test.each([1, 2, 3, 4])(
@@ -87,6 +87,25 @@ test.each([1, 2, 3, 4])(
     jobs.expectCounted();
   },
 );
+
+test("only the numbers between two triggers that end in 1 are reserved, also in the model", () => {
+  const { jobs, audit, run } = history(1, 15);
+  jobs.advance(1_001);
+  const [first, last] = [0, 1].map(() => {
+    const control = { name: "j", by: null, reason: null };
+    const { tick } = run({ kind: "jobTrigger", ...control }).value;
+    run({ kind: "jobCancel", ...control, tick });
+    jobs.advance(100);
+    return tick;
+  });
+  const results = [first - 10, first + 10, first + 12, last + 10].map((tick) => {
+    const started = run(make.startJob("j", tick));
+    if (started.ok) run(make.finishJob("j", started.value.fence, "succeeded"));
+    return started.error?.kind ?? "started";
+  });
+  expect(results).toEqual(["started", "tickOfOldTrigger", "started", "started"]);
+  expect(audit.findings).toEqual([]);
+});
 
 test("a job keeps its runs and its requests when the cluster version rises", () => {
   for (let seed = 1; seed <= 40; seed++) {
