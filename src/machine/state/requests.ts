@@ -8,6 +8,7 @@ import { ChunkAppender, type ChunkReader } from "../../bytes/chunks.ts";
 import type { Command, CommandBody, Outcome } from "../command.ts";
 import { forgottenPerEntryMax, numbersPerRow, requestAgeMsMax, requestsMax } from "../limits.ts";
 import type { Ticket } from "../types.ts";
+import { withdrawnAcquiresSinceVersion } from "../versions.ts";
 import type { Draft } from "./draft.ts";
 import { requestsKey } from "./keys.ts";
 import { packRequest, takeRequest, takeRequestHead, waitingTicket } from "./layouts.ts";
@@ -49,13 +50,27 @@ export function recallRequest(
 ): Outcome | undefined {
   const record = rememberedRequest(draft.tables, request.id);
   if (record === undefined) {
-    return mayBeForgotten(draft.meta, request.since)
-      ? err({ kind: "requestForgotten", requestId: request.id })
-      : undefined;
+    if (!mayBeForgotten(draft.meta, request.since)) return undefined;
+    const forgotten = err({ kind: "requestForgotten", requestId: request.id } as const);
+    // A stalled node may still propose an earlier attempt, whose grant nobody would release.
+    if (isWithdrawal(draft, request, kind)) rememberRequest(draft, request, forgotten);
+    return forgotten;
   }
   const isRetry =
     record.fingerprint === request.fingerprint || matchesMigrated(record.fingerprint, kind);
   return isRetry ? record.outcome : err({ kind: "requestMismatch", requestId: request.id });
+}
+
+/** The store of the position with which a client only asks for the outcome of a request. */
+const noStoreId = "0000000000000000";
+
+/** Other stale positions do not count, because a client refreshes those and sends the same id again. */
+function isWithdrawal({ meta }: Draft, { since }: Request, kind: CommandBody["kind"]): boolean {
+  return (
+    since?.storeId === noStoreId &&
+    (kind === "lockAcquire" || kind === "lockAcquireAll") &&
+    meta.clusterVersion >= withdrawnAcquiresSinceVersion
+  );
 }
 
 /** No digest starts with it. */

@@ -20,10 +20,10 @@ vi.mock("../../../src/machine/limits.ts", async (original) => ({
 
 const storeId = "store";
 
-function fixtureOf(): MachineFixture {
+function fixtureOf(clusterVersion?: number): MachineFixture {
   const tables = new MemoryTables();
   tables.put("meta", "state", initialMeta({ storeId }));
-  return new MachineFixture(tables);
+  return new MachineFixture(tables, clusterVersion);
 }
 
 type Sent = {
@@ -137,5 +137,33 @@ describe("a request that carries the position its client had seen", () => {
     for (const id of ["a", "b", "c", "d", "a"])
       expect(fixture.request(id, make.put(id, "1")).ok).toBe(true);
     expect(fixture.tables.get("config", "a")?.version).toBe(2);
+  });
+});
+
+describe("an attempt that arrives after its client has asked for the outcome", () => {
+  const single = make.acquire("a", { ttlMs: 1_000 });
+  const set: CommandBody = {
+    kind: "lockAcquireAll",
+    names: ["a", "b"],
+    lease: { kind: "own", ttlMs: 1_000 },
+    owner: null,
+  };
+  const recallOnly = "0000000000000000";
+
+  function lateAttempt(body: CommandBody, askedWith: string, version = 15, id = "x") {
+    const fixture = fixtureOf(version);
+    const asked = { id: "x", body, since: { storeId: askedWith, index: 0 } };
+    expect([attempt(fixture, asked), attempt(fixture, asked)]).toEqual(["forgotten", "forgotten"]);
+    return attempt(fixture, { id, body, since: { storeId, index: 0 } });
+  }
+
+  test.each([single, set])("takes no lock, unless it is another request: $kind", (body) => {
+    expect(lateAttempt(body, recallOnly)).toBe("forgotten");
+    expect(lateAttempt(body, recallOnly, 15, "y")).toBe("carriedOut");
+  });
+
+  test("executes if the first only had a stale position, and at cluster version 14", () => {
+    expect(lateAttempt(single, "other")).toBe("carriedOut");
+    expect(lateAttempt(single, recallOnly, 14)).toBe("carriedOut");
   });
 });
