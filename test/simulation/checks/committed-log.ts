@@ -40,6 +40,7 @@ import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";
 export type CommittedFact = {
   readonly index: number;
   readonly clusterTimeMs: number;
+  readonly clusterVersion: number;
   /** The virtual time at which its leader appended it. */
   readonly appendedAtMs: number;
   /** The first virtual time at which a node knew it to be committed. */
@@ -196,6 +197,7 @@ export function replay(
     return {
       index: entry.index,
       clusterTimeMs: entry.clusterTimeMs,
+      clusterVersion: readMeta(tables).clusterVersion,
       appendedAtMs: start.appendedAtMs(entry),
       committedAtMs: start.committedAtMs[entry.index] ?? 0,
       batches: applied.batches,
@@ -259,7 +261,7 @@ function executedCommands(tables: TableWriter, entry: Entry): readonly (Command 
 }
 
 /**
- * Whether the request was neither executed nor remembered, so that a retry may still execute it.
+ * Whether the request was not executed. A retry may still execute it, unless it is a withdrawn acquire.
  */
 function isPassedOver(outcome: Outcome | undefined): boolean {
   return (

@@ -67,8 +67,8 @@ const verdicts: readonly string[] = ["lock_held", "wait_timeout", "wait_cancelle
  * follow a place in the queue, or a grant that was lost again. But:
  * - After the cluster's verdict, or if it never joined the queue, it neither has nor gets the lock.
  * - Otherwise its client withdraws it, and so releases a grant, unless the client is stopped.
- *   The exception is an attempt that arrives after the cluster has told the client that it knows no
- *   such request. That grant ends with its lease.
+ *   The exception is an attempt that arrives after a cluster at version 14 has told the client that
+ *   it knows no such request. That grant ends with its lease.
  */
 export function checkSdkWaits(
   facts: readonly CommittedFact[],
@@ -84,10 +84,13 @@ export function checkSdkWaits(
     }
 
   const [unknownIds, belatedOwners] = [new Set<string>(), new Set<string | null>()];
-  for (const { request, command } of facts) {
-    if (request?.outcome.startsWith("requestForgotten ")) unknownIds.add(request.id);
-    else if (command?.body.kind === "lockAcquire" && request && unknownIds.has(request.id))
-      belatedOwners.add(command.body.owner);
+  for (const { request, command, clusterVersion } of facts) {
+    if (request === null) continue;
+    if (clusterVersion < 15 && request.outcome.startsWith("requestForgotten "))
+      unknownIds.add(request.id);
+    const body = command?.body;
+    const isAcquire = body?.kind === "lockAcquire" || body?.kind === "lockAcquireAll";
+    if (isAcquire && unknownIds.has(request.id)) belatedOwners.add(body.owner);
   }
 
   const findings: Finding[] = [];
