@@ -41,6 +41,7 @@ const none: readonly Standing[] = [];
  *
  * A client reports only after a change, so a quiet one may have reported revision 10 when the store
  * is at 500. If the watch has sent no change after 10, that client has everything up to 500.
+ * That does not follow from a `split` report, which also covers watches that the node cannot see.
  */
 export class WatchReports {
   readonly #options: Options;
@@ -52,6 +53,7 @@ export class WatchReports {
   #rejected = none;
   #incompleteSince = Number.POSITIVE_INFINITY;
   #isUncertain = false;
+  #isSplit = false;
   #askedAtMs: number | null = null;
 
   constructor(options: Options) {
@@ -74,7 +76,7 @@ export class WatchReports {
   }
 
   get #isCaughtUp(): boolean {
-    return this.#handled !== null && this.#handled >= this.#sent;
+    return !this.#isSplit && this.#handled !== null && this.#handled >= this.#sent;
   }
 
   /** Leaves out what the program began to reject only after `revision`. */
@@ -119,7 +121,7 @@ export class WatchReports {
       return accepted;
     }
 
-    const { revision, rejected = [], incomplete, uncertain } = accepted.value;
+    const { revision, rejected = [], incomplete, uncertain, split } = accepted.value;
     const { budget, targets } = this.#options;
     const since = Math.min((this.#handled ?? -1) + 1, revision);
     const earlier = this.#rejected;
@@ -141,11 +143,12 @@ export class WatchReports {
         ? Math.min(since, this.#incompleteSince, ...earlier.map((one) => one.since))
         : Number.POSITIVE_INFINITY;
     this.#isUncertain = uncertain === true;
+    this.#isSplit = split === true;
     this.#handled = revision;
     return ok(null);
   }
 
-  /** Forgets the report. Call it when the watch closes. */
+  /** Forgets the report. Call it when the watch closes, or the node ends another of its connection. */
   clear(): void {
     this.#handled = null;
     this.#rejected = none;

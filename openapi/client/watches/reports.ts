@@ -1,59 +1,106 @@
 /** Tells a node what a program sees. A report has keys and revisions, and no part of a value. */
 import type * as wire from "../../generated/types.ts";
+import { onAbort } from "../base/signals.ts";
 
 /** What a program sees of a watch, after it has handled every change up to `revision`. */
 export type Seen = wire.WatchReport & { readonly storeId: string | undefined };
 
 export type Reporter = {
   readonly seen: () => Seen | undefined;
-  readonly reportOf: (seen: Seen) => wire.WatchReport;
-  /** Calls `report` when the report changes without a change of the watch. Returns the undo. */
-  readonly onOutdated: (report: () => void) => () => void;
+  /** The report for the node at the other end of `link`. */
+  readonly reportOf: (seen: Seen, link: object) => wire.WatchReport;
+  /**
+   * Notes that a node has accepted the watch on `link`, until the returned function is called.
+   * Meanwhile it calls `onOutdated` when the report may have changed without a change of the watch.
+   */
+  readonly attach: (link: object, onOutdated: () => void) => () => void;
 };
 
-const betweenNodesByClient = new WeakMap<object, Set<object>>();
+type ReportingWatch = {
+  /** What the program sees now, up to the latest revision that a node has confirmed. */
+  readonly seen: () => Seen | undefined;
+  /** Empty between two nodes. A watch that moves has two. */
+  readonly sessions: Set<{ readonly link: object; readonly onOutdated: () => void }>;
+};
 
 /**
- * The reporting watches of a client that no node has accepted at the moment. No list shows them. If
- * the client's other watches reported meanwhile, it would pass for current with only some of them.
+ * The reporting watches and the failed live configs of one client. A node lists only the watches of
+ * its own connection, and the others may be in no list: between two nodes, on a silent node, or on a
+ * link whose end the client has not noticed yet. So each report must also speak for those.
  */
-export function betweenNodesOf(client: object): Set<object> {
-  const watches = betweenNodesByClient.get(client) ?? new Set();
-  betweenNodesByClient.set(client, watches);
-  return watches;
+class ClientReports {
+  readonly #watches = new Set<ReportingWatch>();
+  /** The open live configs that keep old values and have no watch that could say so. */
+  readonly #failed = new Set<object>();
+
+  /** Counts a watch until `signal` aborts. `extend` is that of the watch's cursor. */
+  add(
+    seen: () => Seen | undefined,
+    extend: (revision: number) => number,
+    signal: AbortSignal,
+  ): Reporter {
+    const extended = (one: Seen): Seen => ({ ...one, revision: extend(one.revision) });
+    const watch: ReportingWatch = {
+      seen: () => {
+        const one = seen();
+        return one && extended(one);
+      },
+      sessions: new Set(),
+    };
+    this.#watches.add(watch);
+    // The consumer of a closed watch may never call again, so the signal does the cleanup.
+    onAbort(signal, () => this.#watches.delete(watch));
+    this.#outdate();
+    return {
+      seen,
+      reportOf: (one, link) => this.#reportOf(extended(one), link),
+      attach: (link, onOutdated) => {
+        const session = { link, onOutdated };
+        watch.sessions.add(session);
+        return () => {
+          watch.sessions.delete(session);
+          if (!signal.aborted) this.#outdate();
+        };
+      },
+    };
+  }
+
+  setFailed(config: object, hasFailed: boolean): void {
+    const hadAny = this.#failed.size > 0;
+    if (hasFailed) this.#failed.add(config);
+    else this.#failed.delete(config);
+    if (this.#failed.size > 0 !== hadAny) this.#outdate();
+  }
+
+  #reportOf(own: Seen, link: object): wire.WatchReport {
+    const elsewhere = [...this.#watches]
+      .filter(({ sessions }) => ![...sessions].some((session) => session.link === link))
+      .map((watch) => watch.seen());
+    const revisions = elsewhere.map((seen) =>
+      seen !== undefined && seen.storeId === own.storeId ? seen.revision : 0,
+    );
+    // A report may name only the keys of its own watch, so it cannot pass on another's rejections.
+    const isUncertain =
+      this.#failed.size > 0 ||
+      elsewhere.some((seen) => seen?.rejected?.length || seen?.incomplete || seen?.uncertain);
+    return {
+      ...toReport(own, Math.min(own.revision, ...revisions)),
+      ...(isUncertain && { uncertain: true }),
+      ...(elsewhere.length > 0 && { split: true }),
+    };
+  }
+
+  #outdate(): void {
+    for (const { sessions } of this.#watches) for (const { onOutdated } of sessions) onOutdated();
+  }
 }
 
-/**
- * The open live configs of a client whose watches have failed. No node knows of them, and their
- * programs keep old values, so the client's other watches report that it is uncertain.
- */
-class FailedConfigs {
-  readonly #configs = new Set<object>();
-  readonly #listeners = new Set<() => void>();
+const byClient = new WeakMap<object, ClientReports>();
 
-  get hasAny(): boolean {
-    return this.#configs.size > 0;
-  }
-
-  set(config: object, hasFailed: boolean): void {
-    const hadAny = this.hasAny;
-    if (hasFailed) this.#configs.add(config);
-    else this.#configs.delete(config);
-    if (this.hasAny !== hadAny) for (const listener of this.#listeners) listener();
-  }
-
-  onChange(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-}
-
-const failedByClient = new WeakMap<object, FailedConfigs>();
-
-export function failedConfigsOf(client: object): FailedConfigs {
-  const configs = failedByClient.get(client) ?? new FailedConfigs();
-  failedByClient.set(client, configs);
-  return configs;
+export function reportsOf(client: object): ClientReports {
+  const reports = byClient.get(client) ?? new ClientReports();
+  byClient.set(client, reports);
+  return reports;
 }
 
 /** These must match the OpenAPI spec. */

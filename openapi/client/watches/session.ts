@@ -59,6 +59,7 @@ export class WatchSession {
   readonly #openedAtMs: number;
   /** Undefined unless the node takes reports, and the consumer makes them. */
   readonly #reporter: Reporter | undefined;
+  /** The last report, unless it was `split`. The node relies on it until the watch has a change. */
   #reported: Seen | undefined;
   /** The node sends at most `limits.unackedMax` unacknowledged messages with changes. */
   readonly #queue: Queued[] = [];
@@ -183,8 +184,11 @@ export class WatchSession {
       this.#confirmations?.plan(watchId, undefined);
       if (this.#reporter === undefined) return;
       this.#confirmations?.carryReports(watchId, () => this.#newReport());
-      // The node does not ask a watch that it takes for current.
-      this.#stopReporting = this.#reporter.onOutdated(() => this.#push({ kind: "asked" }));
+      this.#stopReporting = this.#reporter.attach(link, () => {
+        // The node does not ask a watch that it takes for current, and a busy consumer must not delay
+        // the correction.
+        if (this.#reported !== undefined && link.state === "open") this.#answer();
+      });
     });
   }
 
@@ -192,8 +196,9 @@ export class WatchSession {
   #newReport(): wire.WatchReport | undefined {
     const seen = this.#reporter?.seen();
     if (seen === undefined || seen === this.#reported) return undefined;
-    this.#reported = seen;
-    return this.#reporter?.reportOf(seen);
+    const report = this.#reporter?.reportOf(seen, this.link);
+    this.#reported = report?.split ? undefined : seen;
+    return report;
   }
 
   /** The node does not ask again until it has an answer, so there always is one. */

@@ -327,6 +327,46 @@ describe("a live config", () => {
   });
 });
 
+describe("a client with a live config that its node does not list", () => {
+  const hasPrefix = (prefix: string) => (payload: object) =>
+    JSON.stringify(payload).includes(prefix);
+
+  test("is behind while that config is still opening, although the other one has reported", async () => {
+    const { tap, environment } = tappedSockets();
+    const { app, prefix, put, rows, settled } = site({ environment });
+    const first = app.config.live(`${prefix}a/`);
+    await must(first.ready());
+    expect((await settled()).state).toBe("current");
+
+    tap.delays = hasPrefix(`${prefix}b/`);
+    const second = app.config.live(`${prefix}b/`);
+    await must(first.ready({ minRevision: await put(`${prefix}b/max`, 1) }));
+    expect(await rows()).toMatchObject([{ prefixes: [`${prefix}a/`], state: "behind" }]);
+
+    tap.delays = () => false;
+    for (const send of tap.delayed) send();
+    expect([(await settled()).state, second.value]).toEqual(["current", { max: 1 }]);
+  });
+
+  test("is not current while that config waits for a node that has reached its cache", async () => {
+    const { app, operator, prefix, put, rows, settled } = site({
+      retry: { delayMsMin: 60_000, delayMsMax: 60_000 },
+    });
+    const first = app.config.live(`${prefix}a/`);
+    await must(first.ready());
+    const storeId = await must(operator.cluster.storeId());
+    const cached = { keyhold: 1, prefix: `${prefix}b/`, storeId, revision: 1e9, values: [] };
+    const cache: LiveCache = { read: async () => JSON.stringify(cached), write: async () => {} };
+    const second = app.config.live(`${prefix}b/`, { cache });
+    await until(() => second.status.lastError !== null);
+    await must(first.ready({ minRevision: await put(`${prefix}b/max`, 1) }));
+    expect((await rows())[0].state).toMatch(/^(unknown|behind)$/);
+
+    second.close();
+    await until(async () => (await settled()).state === "current");
+  });
+});
+
 describe("a client with a live config whose watch has failed", () => {
   const reads = (...prefixes: string[]) =>
     prefixes.map((prefix) => ({ kind: "config", verbs: ["read"], prefix }) as const);

@@ -82,6 +82,17 @@ describe("the state of a client", () => {
     expect([await state(), await state(`revision=${second + 1}`)]).toEqual(["current", "behind"]);
   });
 
+  test("is current only up to the revision of a split report", async () => {
+    const { calls, connect, state } = await start();
+    const { report } = await connect(shop);
+    const reported = await calls.written("other", 0);
+    await report({ split: true });
+    await calls.written("other", 1);
+    expect([await state(`revision=${reported}`), await state()]).toEqual(["current", "behind"]);
+    await report({ revision: reported });
+    expect(await state()).toBe("current");
+  });
+
   test("is behind on a resumed watch until it reports the revision before the start", async () => {
     const { calls, connect, state } = await start();
     const seen = await calls.written("shop/a", 1);
