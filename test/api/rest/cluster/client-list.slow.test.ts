@@ -93,6 +93,24 @@ describe("the state of a client", () => {
     expect(await state()).toBe("current");
   });
 
+  test("is behind until its next report if the node ends another of its reporting watches", async () => {
+    const { calls, connect, state } = await start();
+    await calls.written("other", 0);
+    const { socket, watch, report } = await connect(shop);
+    await watch("plain", shop, { reports: false });
+    await watch("reporting", shop);
+    await report();
+    const end = async (watchId: string) => {
+      socket.socket.emit("watch:confirm", { watchId, leaseIds: "invalid" });
+      await socket.until(() => socket.of("watch:error", watchId).length === 1);
+    };
+    await end("reporting");
+    expect(await state()).toBe("behind");
+    await report();
+    await end("plain");
+    expect(await state()).toBe("current");
+  });
+
   test("is behind on a resumed watch until it reports the revision before the start", async () => {
     const { calls, connect, state } = await start();
     const seen = await calls.written("shop/a", 1);
