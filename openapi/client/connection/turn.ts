@@ -12,7 +12,8 @@ export class Turn {
   /** Called when `isReady` or `follows` may have changed in the call's favour. */
   onChange: (() => void) | undefined;
   #onGone: (() => void) | undefined;
-  readonly #ahead = new Set<Turn>();
+  /** Most calls wait for none, and have no set. */
+  #ahead: Set<Turn> | undefined;
   readonly #behind: Turn[] = [];
   /**
    * If the requests with these keys have been executed, then so have this call and all unfinished
@@ -27,18 +28,19 @@ export class Turn {
   }
 
   waitFor(other: Turn | undefined): void {
-    if (other === undefined || this.#ahead.has(other)) return;
+    if (other === undefined || this.#ahead?.has(other)) return;
+    this.#ahead ??= new Set();
     this.#ahead.add(other);
     other.#behind.push(this);
   }
 
   get isReady(): boolean {
-    return this.#ahead.size === 0;
+    return !this.#ahead?.size;
   }
 
   /** The keys that a request must name to be sent now, or undefined if it has to wait. */
   get follows(): readonly string[] | undefined {
-    if (this.isReady) return none;
+    if (!this.#ahead?.size) return none;
     if (this.#ahead.size > followsMax) return undefined;
     const keys = new Set<string>();
     for (const other of this.#ahead) {
@@ -57,7 +59,7 @@ export class Turn {
   /** Its request is in flight, so later ones can follow it by naming `proof`. */
   sent(proof: readonly string[]): void {
     this.#proof = proof;
-    this.#notify();
+    if (this.#behind.length > 0) this.#notify();
   }
 
   /** Its request may not have been executed, so those that follow it may be stuck too. */
@@ -90,10 +92,12 @@ export class Turn {
     const turns: Turn[] = [this];
     for (const turn of turns) {
       const isGone = turn.#hasLeft && turn.isReady;
-      if (isGone) turn.#onGone?.();
+      const onGone = turn.#onGone;
       if (isGone) turn.#onGone = undefined;
+      if (isGone) onGone?.();
+      if (turn.#behind.length === 0) continue;
       for (const next of isGone ? turn.#behind.splice(0) : turn.#behind) {
-        if (isGone) next.#ahead.delete(turn);
+        if (isGone) next.#ahead?.delete(turn);
         if (!next.#hasLeft) next.onChange?.();
         else if (next.#passOn()) turns.push(next);
       }

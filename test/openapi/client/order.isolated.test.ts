@@ -105,6 +105,44 @@ test("a prefix delete follows the one before it, and not again the writes that t
   expect(order.enter({ prefix: "a/" }).follows).toEqual(["first"]);
 });
 
+test.each([
+  [{ keys: ["a/1"] }, { keys: ["a/1"] }, { keys: ["a/2"] }],
+  [{ prefix: "a/" }, { keys: ["a/1"] }, { keys: ["b/1"] }],
+  [{ counter: "n" }, { keys: ["n"] }, { counter: "n" }],
+  [{ needs: ["one"] }, { ends: ["one"] }, { ends: ["two"] }],
+])(
+  "the only call %j is followed by %j, but not by %j, and not once it has left",
+  (lone, behind, free) => {
+    const order = new WriteOrder();
+    const followsOf = (footprint, hasLeft = false) => {
+      const first = order.enter(lone);
+      first.sent(["first"]);
+      if (hasLeft) first.leave();
+      const second = order.enter(footprint);
+      const { follows } = second;
+      second.leave();
+      first.leave();
+      return follows;
+    };
+    expect([
+      followsOf(behind),
+      followsOf(free),
+      followsOf(behind, true),
+      followsOf(behind),
+    ]).toEqual([["first"], [], [], ["first"]]);
+  },
+);
+
+test("`after` waits for the only call, and for nothing once that has left", () => {
+  const [order, told] = [new WriteOrder(), []];
+  const turn = order.enter({ needs: ["hold"] });
+  order.after({ ends: ["hold"] }, () => told.push("behind"));
+  expect(told).toEqual([]);
+  turn.leave();
+  order.after({ ends: ["hold"] }, () => told.push("alone"));
+  expect(told).toEqual(["behind", "alone"]);
+});
+
 /** Three writes to different keys, and a prefix delete behind them. */
 function threeAhead() {
   const order = new WriteOrder();
