@@ -7,7 +7,7 @@ import { type BadResponse, invalidRequest, isGatewayFailure, isKeyholdProblem } 
 import type { Settings } from "../options.ts";
 import { cancellationOf } from "./batches.ts";
 import type { AnyCall, Fetched, Sendable, SharedOperation } from "./call-types.ts";
-import { type Cancellation, timedOut } from "./cancellation.ts";
+import { timedOut } from "./cancellation.ts";
 import { concernsOneEndpoint } from "./endpoint-errors.ts";
 import type { Path } from "./health.ts";
 import { type IdempotencyKey, idempotencyHeaders, type SeenPosition } from "./idempotency.ts";
@@ -29,11 +29,10 @@ export const unpositioned = { kind: "unsent" } as const;
 export type AttemptPlan = {
   /** The time in which the node must respond, not counting a long poll. */
   readonly timeoutMs: number;
-  /** Of the whole call, as is `cancellation`. */
+  /** Of the whole call. */
   readonly deadlineMs: number;
   /** The time until then, when the attempt began. */
   readonly leftMs: number;
-  readonly cancellation: Cancellation;
   readonly storeId: string | undefined;
   readonly mayUseLink: boolean;
   /** The endpoint whose error is final, because the call names it or its gateway has started. */
@@ -42,12 +41,15 @@ export type AttemptPlan = {
   readonly turn: Turn | undefined;
   /** Whether it may be sent while earlier writes are in flight, and later ones while it is. */
   readonly mayFollow: boolean;
-  readonly mayBeFollowed: () => boolean;
+  readonly mayBeFollowed: boolean;
   readonly onSend: (path: Path<Link>, sentAt: Moment) => void;
 };
 
-/** The queue has given the attempt a request of its own. */
-type Slot = { readonly endpoint: string; readonly onEnd: () => void };
+/**
+ * The queue has given the attempt a request of its own. The call loop sends it, because only there
+ * it has the caller's async context, which a tracer reads.
+ */
+export type Slot = { readonly kind: "slot"; readonly send: () => Promise<AttemptOutcome> };
 
 /**
  * A call that waits in the client fails once less than an attempt's timeout and less than this
@@ -79,8 +81,7 @@ export class Attempt implements Sendable {
   #wasAbandoned = false;
   #isPlaced = false;
   #cancelTimer = nothing;
-  #resolve: (next: Fetched | Slot) => void = nothing;
-  #reject: (error: unknown) => void = nothing;
+  #resolve: (next: AttemptOutcome | Slot) => void = nothing;
 
   constructor(settings: Settings, queue: Queue, call: AnyCall, plan: AttemptPlan) {
     const { idempotencyKey } = call;
@@ -100,45 +101,19 @@ export class Attempt implements Sendable {
     this.isBatchable = this.shared?.isBatchable === true && nodeMs >= usualMs / 2;
   }
 
-  /** Never rejects. */
-  async run(): Promise<AttemptOutcome> {
-    const { cancellation, turn, seen } = this.#plan;
-    cancellation.onCancel = () => this.#abandon(cancellation.reason);
-    try {
-      const next = await new Promise<Fetched | Slot>((resolve, reject) => {
-        this.#resolve = resolve;
-        this.#reject = reject;
-        this.#join();
-        // This follows the queue's flush, after which most attempts are on their way.
-        void Promise.resolve().then(() => this.#limitWait(this.#call.waitMs ?? 0));
-      });
-      // After the `await`, a request of its own has the caller's context, which a tracer reads.
-      const fetched = "onEnd" in next ? await this.#request(next).finally(next.onEnd) : next;
-      if (fetched.notifier !== undefined) this.#call.onNotifier?.(fetched.notifier);
-      if (fetched.data !== undefined) return { kind: "succeeded", data: fetched.data };
-      turn?.failed();
-      // A gateway that is starting has no routes yet. Until a node has responded, the URL may be wrong.
-      const endpoint = this.#path?.endpoint;
-      const isRouted = endpoint === this.#plan.routedEndpoint;
-      return failureIn(fetched, endpoint, {
-        isRouted,
-        mayBeStarting: seen.text !== undefined && !isRouted,
-      });
-    } catch (error) {
-      turn?.failed();
-      return error === unpositioned ? unpositioned : this.#failureOf(error);
-    } finally {
-      this.isOver = true;
-      this.#cancelTimer();
-      cancellation.onCancel = undefined;
-    }
+  run(): Promise<AttemptOutcome | Slot> {
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      this.#join();
+      this.#queue.limitWaitOf(this);
+    });
   }
 
   takeTurn(): boolean {
     const { turn, mayFollow } = this.#plan;
     if (turn === undefined || this.#isPlaced) return true;
     const keys = mayFollow || turn.isReady ? turn.follows : undefined;
-    this.follows = keys?.join(" ") || undefined;
+    this.follows = keys?.length ? keys.join(" ") : undefined;
     turn.onChange = keys === undefined ? () => this.#join() : undefined;
     return keys !== undefined;
   }
@@ -147,7 +122,7 @@ export class Attempt implements Sendable {
     const { turn, mayBeFollowed } = this.#plan;
     if (this.#isPlaced) return;
     this.#isPlaced = true;
-    if (!turn || !this.idempotencyKey || !mayBeFollowed()) return;
+    if (!turn || !this.idempotencyKey || !mayBeFollowed) return;
     // A caller's own key may have been executed long ago, which proves nothing about the others.
     const { id, since } = this.idempotencyKey;
     turn.sent(since === null && this.follows ? [id, ...this.follows.split(" ")] : [id]);
@@ -166,14 +141,15 @@ export class Attempt implements Sendable {
     return nodeMs;
   }
 
-  readonly progress = (): void => {
+  progress(): void {
     if (this.isOver) return;
     const { timeoutMs, deadlineMs } = this.#plan;
     const { clock } = this.#settings.environment;
     const timers = this.isDetached ? idleClock(clock) : clock;
     this.#cancelTimer();
-    this.#cancelTimer = setTimeLimit(timers, timeoutMs + this.holdMs, this.#timeOut, deadlineMs);
-  };
+    const limitMs = timeoutMs + this.holdMs;
+    this.#cancelTimer = setTimeLimit(timers, limitMs, () => this.abandon(timedOut), deadlineMs);
+  }
 
   /** Lets an ordered write that is in flight end without its caller. False for any other attempt. */
   detach(): boolean {
@@ -186,15 +162,15 @@ export class Attempt implements Sendable {
 
   sendAlone(endpoint: string, onEnd: () => void): void {
     if (this.isOver) onEnd();
-    else this.#resolve({ endpoint, onEnd });
+    else this.#resolve({ kind: "slot", send: () => this.#request(endpoint, onEnd) });
   }
 
   answer(fetched: Fetched): void {
     // Nothing has run. A request of its own has wider limits, such as on the depth of a value.
-    const { limit } = (fetched.error ?? {}) as { readonly limit?: unknown };
+    const limit = (fetched.error as { readonly limit?: unknown } | undefined)?.limit;
     const isInvalid = fetched.response.status === 400 && this.follows === undefined;
     if (limit === "batchAnswerBytes" || isInvalid) this.resend();
-    else if (this.#end(fetched.data !== undefined)) this.#resolve(fetched);
+    else this.#receive(fetched);
   }
 
   resend(): void {
@@ -205,7 +181,15 @@ export class Attempt implements Sendable {
   }
 
   fail(error: unknown): void {
-    if (this.#end()) this.#reject(error);
+    if (!this.isOver) this.#end(error === unpositioned ? unpositioned : this.#failureOf(error));
+  }
+
+  /** Ends it, because it has timed out or its call was cancelled. */
+  abandon(reason: unknown): void {
+    if (this.isOver) return;
+    this.#wasAbandoned = true;
+    this.fail(reason);
+    this.onAbandoned?.(reason);
   }
 
   #join(): void {
@@ -225,7 +209,7 @@ export class Attempt implements Sendable {
    * In a surge, an acquire stays for its `waitMs` or for as long as other calls, but not for the sum.
    * The backlog would otherwise outlast the surge by that sum.
    */
-  #limitWait(waitMs: number, servedBefore = this.#queue.served): void {
+  limitWait(waitMs = this.#call.waitMs ?? 0, servedBefore = this.#queue.served): void {
     if (this.#path !== undefined || this.isOver) return;
     const { clock } = this.#settings.environment;
     const { timeoutMs, deadlineMs, leftMs: totalMs } = this.#plan;
@@ -234,8 +218,8 @@ export class Attempt implements Sendable {
     const stayMs = Math.min(leftMs, Math.max(waitMs, leftMs - waitMs));
     this.#cancelTimer = clock.setTimer(stayMs, () => {
       if (stayMs === leftMs) this.#endWait(servedBefore);
-      else if (this.#queue.isThrottled) this.#timeOut();
-      else this.#limitWait(0, servedBefore);
+      else if (this.#queue.isThrottled) this.abandon(timedOut);
+      else this.limitWait(0, servedBefore);
     });
   }
 
@@ -249,31 +233,37 @@ export class Attempt implements Sendable {
     const extraMs = deadlineMs - (totalMs - timeoutMs) / 2 - clock.monotonicMs();
     const isStalled = this.#queue.served === servedBefore || this.#queue.awaitsLink;
     if (isStalled && totalMs > timeoutMs && extraMs > 0)
-      this.#cancelTimer = clock.setTimer(extraMs, this.#timeOut);
-    else this.#timeOut();
+      this.#cancelTimer = clock.setTimer(extraMs, () => this.abandon(timedOut));
+    else this.abandon(timedOut);
   }
 
-  /** Returns false if it had ended before. */
-  #end(hasSucceeded = false): boolean {
-    if (this.isOver) return false;
+  #receive(fetched: Fetched): void {
+    if (this.isOver) return;
+    const { data, notifier } = fetched;
+    if (notifier !== undefined) this.#call.onNotifier?.(notifier);
+    this.#end(data === undefined ? this.#failureIn(fetched) : { kind: "succeeded", data });
+  }
+
+  #end(outcome: AttemptOutcome): void {
     this.isOver = true;
+    this.#cancelTimer();
     // The queue is about to use the free capacity, and must not send writes that follow this one.
-    if (!hasSucceeded) this.#plan.turn?.failed();
-    return true;
+    if (outcome.kind !== "succeeded") this.#plan.turn?.failed();
+    this.#resolve(outcome);
   }
 
-  readonly #timeOut = (): void => this.#abandon(timedOut);
-
-  #abandon(reason: unknown): void {
-    if (!this.#end()) return;
-    this.#wasAbandoned = true;
-    this.#reject(reason);
-    this.onAbandoned?.(reason);
+  /** A caller's own `fetch` may ignore its signal, so the outcome does not wait for the request. */
+  #request(endpoint: string, onEnd: () => void): Promise<AttemptOutcome> {
+    return new Promise<AttemptOutcome>((resolve, reject) => {
+      // An attempt gets only one slot.
+      this.#resolve = resolve as (next: AttemptOutcome | Slot) => void;
+      if (this.isOver) resolve(this.#failureOf(timedOut));
+      else this.#send(endpoint, onEnd).catch(reject);
+    }).finally(onEnd);
   }
 
   /** Arguments that cannot be encoded in a URL or header fail as they would in a batch. */
-  async #request({ endpoint, onEnd }: Slot): Promise<Fetched> {
-    if (this.isOver) throw timedOut;
+  async #send(endpoint: string, onEnd: () => void): Promise<void> {
     const cancellation = cancellationOf([this], onEnd);
     const headers = {
       ...idempotencyHeaders(this.idempotencyKey),
@@ -284,19 +274,24 @@ export class Attempt implements Sendable {
     const onSend = () => {
       isEncoded = true;
     };
-    const { follows, progress: onProgress } = this;
+    const { follows } = this;
+    const onProgress = () => this.progress();
     const target = { baseUrl: endpoint, headers, follows, cancellation, onSend, onProgress };
     try {
-      // A caller's own `fetch` may ignore its signal.
-      return await new Promise((resolve, reject) => {
-        this.#reject = reject;
-        this.#call.send(target, this.holdMs).then(resolve, reject);
-      });
+      this.#receive(await this.#call.send(target, this.holdMs));
     } catch (error) {
-      if (isEncoded || this.isOver) throw error;
+      if (isEncoded) return this.fail(error);
       const problem = invalidRequest(`invalid arguments: ${String(error)}`);
-      return { error: problem, response: { status: 400 } };
+      this.#receive({ error: problem, response: { status: 400 } });
     }
+  }
+
+  #failureIn(fetched: Fetched): AttemptOutcome {
+    // A gateway that is starting has no routes yet. Until a node has responded, the URL may be wrong.
+    const endpoint = this.#path?.endpoint;
+    const isRouted = endpoint === this.#plan.routedEndpoint;
+    const mayBeStarting = this.#plan.seen.text !== undefined && !isRouted;
+    return failureIn(fetched, endpoint, { isRouted, mayBeStarting });
   }
 
   #failureOf(error: unknown): AttemptOutcome {

@@ -33,6 +33,9 @@ export class Queue {
   readonly #connection: Connection;
   readonly #rest: Rest;
   readonly #waiting = byLane<Sendable[]>(() => []);
+  readonly #byPriority = lanes.map((lane) => ({ lane, waiting: this.#waiting[lane] }));
+  /** The attempts that have begun since the last flush. */
+  #begun: Sendable[] = [];
   readonly #http = new Map<string, Http>();
   #size = 0;
   #followingMax = followingMin;
@@ -74,24 +77,41 @@ export class Queue {
     return inFlight[lane] + this.#waiting[lane].length === 0;
   }
 
+  /** Most attempts leave in the next flush, so only the others get a timer for their wait. */
+  limitWaitOf(call: Sendable): void {
+    this.#begun.push(call);
+    this.wake();
+  }
+
   /** Flushes in a microtask, so that the calls of one tick share a message or a batch. */
-  readonly wake = (): void => {
-    if (this.#isFlushScheduled || this.#size === 0) return;
+  wake(): void {
+    if (this.#isFlushScheduled || this.#size + this.#begun.length === 0) return;
     this.#isFlushScheduled = true;
-    void Promise.resolve().then(() => {
-      this.#isFlushScheduled = false;
-      const path = this.#connection.route();
-      for (const lane of lanes) {
-        if (lane === "renewal") this.#flushRenewals(path);
-        else if (this.#waiting[lane].length > 0) this.#flush(lane, path);
-        // Renewals and long polls have a message of their own, which a node parses sooner.
-        if (lane === "poll" || lane === "ordinary") path.link?.calls?.flush();
-      }
-    });
+    void Promise.resolve().then(this.#onWake);
+  }
+
+  readonly #onWake = (): void => {
+    const begun = this.#begun;
+    this.#begun = [];
+    this.#isFlushScheduled = false;
+    try {
+      if (this.#size > 0) this.#flushAll();
+    } finally {
+      for (const call of begun) call.limitWait();
+    }
   };
 
+  #flushAll(): void {
+    const path = this.#connection.route();
+    for (const { lane, waiting } of this.#byPriority) {
+      if (waiting.length > 0 && lane === "renewal") this.#flushRenewals(path);
+      else if (waiting.length > 0) this.#flush(lane, path);
+      // Renewals and long polls have a message of their own, which a node parses sooner.
+      if (lane === "poll" || lane === "ordinary") path.link?.calls?.flush();
+    }
+  }
+
   #flushRenewals(others: Path<Link>): void {
-    if (this.#waiting.renewal.length === 0) return;
     const path = this.#connection.route(true);
     this.#flush("renewal", path);
     if (path.link !== others.link) path.link?.calls?.flush();
@@ -210,7 +230,9 @@ export class Queue {
   }
 
   #httpOf(endpoint: string): Http {
-    const http = this.#http.get(endpoint) ?? {
+    const known = this.#http.get(endpoint);
+    if (known !== undefined) return known;
+    const http = {
       inFlight: byLane(() => 0),
       batchRetries: new Backoff(rareRetries, this.#settings.environment.random),
     };

@@ -38,6 +38,8 @@ type Node = {
   losesAnswers?: boolean;
   /** Collects the timeouts of its calls. */
   timeoutsMs?: number[];
+  /** Collects the operations of its calls on sockets. */
+  operations?: object[];
 };
 
 /**
@@ -123,6 +125,7 @@ export function startSocketNodes(
           const notifies = !node.rejects && !node.declinesNotices;
           const answers = [{ id, notifies, ...(scripted || answerOf(node)) }];
           node.timeoutsMs?.push(timeoutMs);
+          node.operations?.push(operation);
           if (node.losesAnswers) continue;
           later(
             () => send("answers", { position: "s1.7", window: node.window, answers }),
