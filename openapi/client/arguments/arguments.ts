@@ -103,14 +103,23 @@ export function isObject(value: unknown): boolean {
  * three of `fields` as an example.
  */
 export function object(fields: Fields): Kind {
-  const kinds = new Map(Object.entries(fields));
+  const kinds = new Map(
+    Object.entries(fields).map(([option, kind]) => [option, { kind, step: `.${option}` }]),
+  );
   const known = [...kinds.keys()];
   const needed = known.filter((option) => fields[option]?.presence === "required");
+  const checkOption = (option: string, value: unknown): Mistake | undefined => {
+    const field = kinds.get(option);
+    if (field !== undefined) return check(field.kind, value, field.step);
+    return value === undefined ? undefined : { path: "", option, known };
+  };
   const checkInside = (given: Readonly<Record<string, unknown>>): Mistake | undefined => {
-    for (const option of [...Object.keys(given), ...needed]) {
-      const [kind, value] = [kinds.get(option), given[option]];
-      if (kind === undefined && value !== undefined) return { path: "", option, known };
-      const mistake = kind && check(kind, value, `.${option}`);
+    for (const option of Object.keys(given)) {
+      const mistake = checkOption(option, given[option]);
+      if (mistake !== undefined) return mistake;
+    }
+    for (const option of needed) {
+      const mistake = checkOption(option, given[option]);
       if (mistake !== undefined) return mistake;
     }
     return undefined;
@@ -191,8 +200,8 @@ function checked<Run extends (...args: never[]) => unknown>(
   const kinds = names.length === 0 ? [] : [...Object.values(parameters), noCallback];
   const optionsAt = names.indexOf("options");
   const wrapped = (...args: unknown[]): unknown => {
-    for (const [index, kind] of kinds.entries()) {
-      const mistake = check(kind, args[index], names[index] ?? "the next argument");
+    for (let index = 0; index < kinds.length; index++) {
+      const mistake = check(kinds[index] as Kind, args[index], names[index] ?? "the next argument");
       if (mistake === undefined) continue;
       const message = messageOf(method, names, mistake);
       if (effect === "stream") throw new TypeError(message);
@@ -200,7 +209,7 @@ function checked<Run extends (...args: never[]) => unknown>(
         ? Promise.resolve(err(invalidRequest(message)))
         : Promise.reject(new TypeError(message));
     }
-    if (args[optionsAt] === null) args[optionsAt] = undefined;
+    if (optionsAt >= 0 && args[optionsAt] === null) args[optionsAt] = undefined;
     return run(...(args as never[]));
   };
   return wrapped as unknown as Run;

@@ -41,9 +41,11 @@ export class SeenPosition {
 
   /** Records a response's `Keyhold-Position` header. A different store resets the position. */
   note(text: string | null): void {
-    if (!text || !/.\.[0-9]{1,15}$/.test(text)) return;
-    const storeId = text.slice(0, text.lastIndexOf("."));
-    const index = Number(text.slice(storeId.length + 1));
+    if (!text || text === this.#seen?.text) return;
+    const dot = text.search(/\.[0-9]{1,15}$/);
+    if (dot < 1) return;
+    const storeId = text.slice(0, dot);
+    const index = Number(text.slice(dot + 1));
     if (storeId === this.#seen?.storeId && index <= this.#seen.index) return;
     const before = this.storeId ?? storeId;
     this.#seen = { storeId, index, text };

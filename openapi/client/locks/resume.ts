@@ -54,7 +54,7 @@ export async function resumeHold(
   );
   if (renewal.ok) {
     const { ttlMs } = renewal.value;
-    const hold = new Hold(transport, { name, fence, storeId, leaseId, ttlMs, renewer });
+    const hold = new Hold(transport, { name, fence, storeId, leaseId, ttlMs }, renewer);
     return ok(others.length > 0 || token.otherLocks ? withFences(hold, others) : hold);
   }
   return renewal.error.code === "lease_not_found"
