@@ -70,6 +70,18 @@ test("a release waits for the only write that its hold guards, which renewals st
   ]);
 });
 
+test("a call that waits for its turn gets a time limit, although the queue is empty", async () => {
+  const { client, clock, hold, node, calls, pass } = await start();
+  node.losesAnswers = true;
+  void client.config.put("k", 1, { guard: hold });
+  await pass(100);
+  const released = hold.release({ timeoutMs: 200 });
+  await pass(0);
+  clock.advance(150);
+  expect(await released).toMatchObject({ error: { code: "unreachable", attempts: 0 } });
+  expect(calls).toHaveLength(1);
+});
+
 test("a call that is aborted in the tick in which it began is not sent", async () => {
   const { client, calls, pass } = await start();
   const controller = new AbortController();
