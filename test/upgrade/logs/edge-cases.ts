@@ -168,6 +168,52 @@ function validateValues(log: Recorder): void {
   log.run(putJson("typed/key", "unchecked"));
 }
 
+/** Callers lock, write under a guard and release, in shared entries and past several summaries. */
+function writeUnderLocks(log: Recorder): void {
+  const names = range(12).map((caller) => `own/${caller}`);
+  for (const round of range(70)) {
+    const runAll = (step: string, bodies: readonly CommandBody[]) => {
+      log.runTogether(bodies.map((body, caller) => ({ body, id: `${step}-${round}-${caller}` })));
+      log.wait(7);
+    };
+    // A hold that is left behind expires some rounds later, and its lock is skipped until then.
+    const free = names.filter((name) => log.tables.get("locks", name) === undefined);
+    runAll(
+      "acquire",
+      free.map((name) => make.acquire(name, { ttlMs: 500, waitMs: 500, owner: "wörker" })),
+    );
+
+    const holds = free.map((name) => ({ name, ...log.tables.get("locks", name).holders[0] }));
+    runAll(
+      "put",
+      holds.map(({ name, fence }) => ({
+        ...make.put(`b/${fence % 7}/key${(fence * fence) % 4_001}`, "v".repeat(256)),
+        guard: { name, fence },
+      })),
+    );
+    runAll(
+      "release",
+      holds
+        .filter(({ fence }) => fence % 97 !== 0)
+        .map(({ name, leaseId, fence }) => make.release(name, leaseId, fence)),
+    );
+  }
+}
+
+/** More keys change than the summary has marks for, in busy and in quiet prefixes. */
+function changeManyKeys(log: Recorder): void {
+  const keyOf = (i: number) =>
+    `${["a/", "a/😀", "b/x/", ""][((i * i) % 7) & 3]}${(i * 31) % 1_700}`;
+  for (const round of range(4)) {
+    const keys = range(800).map((i) => keyOf(800 * round + i));
+    runInBatches(
+      log,
+      keys.map((key, i) => (i % 9 === 0 ? make.remove(key) : make.put(key, "x"))),
+    );
+    log.wait(1_000);
+  }
+}
+
 export const edgeCases: Record<string, Workload> = {
   "an expiry that grants many shared holds": (log) => handOver(log, 3, 100, 100),
   "an expiry that frees locks with long queues": (log) => handOver(log, 3, 70, 1),
@@ -185,4 +231,6 @@ export const edgeCases: Record<string, Workload> = {
   "the retention of proposals": retainProposals,
   "a set that gets its locks one by one": grantSetInSteps,
   "values under a schema": validateValues,
+  "guarded writes under short locks": writeUnderLocks,
+  "more changed keys than the summary holds": changeManyKeys,
 };

@@ -5,19 +5,19 @@ import { expect, test } from "vitest";
 import { applyEntries } from "../../../src/machine/apply.ts";
 import { writeInitialState } from "../../../src/machine/state/meta.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
+import { clusterVersionSupported } from "../../../src/machine/versions.ts";
 import { toNodeId } from "../../../src/raft/types.ts";
 import { softwareVersion, VersionCheck } from "../../../src/service/version-check.ts";
 import { Commands } from "../../../src/service/writes/commands.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
 import { readRecording } from "../recordings.ts";
-import { lastRelease } from "../releases.ts";
 import { hashOf, initialState, outcomeText, type RecordedLog } from "./recorded-log.ts";
 
-const logs: readonly RecordedLog[] = ["040dd8ab-logs"].flatMap(readRecording);
+const logs: readonly RecordedLog[] = ["040dd8ab-logs", "version-15-logs"].flatMap(readRecording);
 const versions = [...new Set(logs.map(({ clusterVersion }) => clusterVersion))];
 
-test("every released cluster version is recorded", () => {
-  const fromFive = Array.from({ length: lastRelease.clusterVersion - 4 }, (_, index) => 5 + index);
+test("every cluster version is recorded", () => {
+  const fromFive = Array.from({ length: clusterVersionSupported - 4 }, (_, index) => 5 + index);
   expect(versions).toEqual([1, ...fromFive]);
 });
 
