@@ -41,6 +41,27 @@ test("plain data is read back as it was packed", async () => {
   );
 });
 
+test.each(["kind", "key", "leaseEnded", "application/octet-stream"])(
+  "the word %s takes one byte, and a text with the same length and ends is not taken for it",
+  (word) => {
+    const packer = new Packer();
+    packer.value(word);
+    expect(packer.take()).toHaveLength(1);
+    const text = word[0] + "_".repeat(word.length - 2) + word.at(-1);
+    packer.value({ [text]: text });
+    expect(new Unpacker(packer.take()).value()).toEqual({ [text]: text });
+  },
+);
+
+test("a small record is packed anew after a large one has made the buffer grow", () => {
+  const packer = new Packer();
+  const packed = (value) => {
+    packer.value(value);
+    return new Unpacker(packer.take()).value();
+  };
+  expect(["a", "x".repeat(10_000), "b"].map(packed)).toEqual(["a", "x".repeat(10_000), "b"]);
+});
+
 test("plucking a field finds it in each item, and not in the item's other fields", async () => {
   const item = fc.dictionary(fc.constantFrom("key", "reason", "other"), plainValue);
   await fc.assert(
