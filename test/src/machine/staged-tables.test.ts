@@ -200,6 +200,77 @@ describe("staged tables", () => {
   });
 });
 
+describe("young rows", () => {
+  /** The first of these keys takes the slot that all of them share. */
+  const colliding = ["a", "b", "c"].map((start) => start + "x".repeat(16));
+  const many = Array.from({ length: 3_000 }, (_, i) => String(1_000 + i));
+
+  test.each([
+    ["collide", colliding],
+    ["outnumber the slots", many],
+  ])("keep their own records when their keys %s", (_, names) => {
+    const staged = new StagedTables(new MemoryTables());
+    for (const name of names) staged.insert(table, name, "first");
+    for (const name of names) staged.put(table, name, name);
+    for (const name of names.filter((_, i) => i % 3 === 0)) staged.delete(table, name);
+
+    const kept = names.filter((_, i) => i % 3 !== 0);
+    expect(names.map((name) => staged.get(table, name)).filter(Boolean)).toEqual(kept);
+    expect(staged.accumulatedRows).toBe(kept.length);
+    const writes = staged.freeze().toSorted((a, b) => compareKeys(a.key, b.key));
+    expect(writes).toEqual(kept.map((key) => ({ table, key, record: key })));
+  });
+
+  test.each([
+    ["ends", undefined],
+    ["stays", "new"],
+  ])("one that %s decides what a checkpoint writes over a deleted row", (_, record) => {
+    const base = new MemoryTables();
+    base.put(table, "k", "old");
+    const staged = new StagedTables(base);
+    staged.delete(table, "k");
+    staged.insert(table, "k", "new");
+    if (record === undefined) staged.delete(table, "k");
+    expect(staged.get(table, "k")).toBe(record);
+    expect(staged.freeze()).toEqual([{ table, key: "k", record }]);
+  });
+
+  test("one that a checkpoint has taken is deleted by the next", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.insert(table, "k", "1");
+    staged.freeze();
+    staged.delete(table, "k");
+    expect(staged.get(table, "k")).toBeUndefined();
+    staged.settle();
+    expect(staged.freeze()).toEqual([{ table, key: "k", record: undefined }]);
+  });
+
+  test("count once toward a checkpoint, before and after a range read", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.insert("locks", "a", {});
+    staged.insert("leases", "a", {});
+    const counts = () => [staged.accumulatedRows, staged.leaseRows, staged.accumulatedWrites];
+    expect(counts()).toEqual([1.25, 1, 2]);
+    for (const name of ["locks", "leases"]) expect([...staged.range(name, {})]).toHaveLength(1);
+    expect(counts()).toEqual([1.25, 1, 2]);
+  });
+
+  test("are gone after a reset", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.insert(table, "k", "1");
+    staged.reset();
+    expect([staged.get(table, "k"), staged.freeze()]).toEqual([undefined, []]);
+  });
+
+  test("a view keeps one that is deleted after it was opened", () => {
+    const staged = new StagedTables(new MemoryTables());
+    staged.insert("locks", "a", "held");
+    const view = staged.openView();
+    staged.delete("locks", "a");
+    expect([...view.range("locks", {})]).toEqual([["a", "held"]]);
+  });
+});
+
 test("after a reset, only the requests of the new state are found", () => {
   const base = new MemoryTables();
   const staged = new StagedTables(base);
