@@ -121,7 +121,7 @@ export type Rollout = RolloutPlan & { readonly step: number };
 
 /** Bytes of the values in a version: its own, and that of its rollout. */
 export function valueBytesOf({ value, rollout }: Pick<ConfigRecord, "value" | "rollout">): number {
-  return value.byteLength + (rollout?.value.byteLength ?? 0);
+  return value.length + (rollout?.value.length ?? 0);
 }
 
 /** The approximate bytes of memory for the parts of a version that can be large. */

@@ -33,8 +33,12 @@ const afterSeparator = "\u0002";
 /** Enough for every safe integer. */
 const digits = 16;
 
+/** `padStart` would build its padding anew for each key. */
+const zeros: readonly string[] = Array.from({ length: digits }, (_, count) => "0".repeat(count));
+
 function fixed(value: number): string {
-  return String(value).padStart(digits, "0");
+  const text = String(value);
+  return (zeros[digits - text.length] ?? "") + text;
 }
 
 /**

@@ -359,17 +359,10 @@ export function holdGrowth(held: {
   readonly owner: string | null;
   readonly principal: string | null;
 }): number {
-  const { name, owner, principal } = held;
-  const changes = 3 * (share.changes + share.change + textBytes(name) + textBytes(owner));
+  const [name, owner] = [textBytes(held.name), textBytes(held.owner)];
+  const changes = 3 * (share.changes + share.change + name + owner);
   const rows = share.lease + share.lock + share.hold + share.waiter + share.holding;
-  return (
-    rows +
-    changes +
-    6 * textBytes(name) +
-    4 * textBytes(owner) +
-    textBytes(principal) +
-    requestShareBytes
-  );
+  return rows + changes + 6 * name + 4 * owner + textBytes(held.principal) + requestShareBytes;
 }
 
 const runTextsMax = labelBytesMax + identityNameBytesMax + jobErrorBytesMax;
@@ -422,7 +415,7 @@ function askedBytes({ name, by, reason }: Asked): number {
 /** Bytes that a version counts for in a row whose key is `key` and `moreKeyBytes`. */
 export function versionBytes(key: string, version: Version, moreKeyBytes = 0): number {
   const { value, contentType, author, comment, rollout, metadata } = version;
-  let bytes = share.version + moreKeyBytes + textBytes(key) + value.byteLength;
+  let bytes = share.version + moreKeyBytes + textBytes(key) + value.length;
   bytes += textBytes(contentType);
   if (author !== null) bytes += textBytes(author);
   if (comment !== null) bytes += textBytes(comment);
@@ -507,10 +500,13 @@ function inPages(bytes: number): number {
   return bytes <= rowBytesInPage ? bytes : Math.ceil(bytes / pageBytes) * pageBytes;
 }
 
+const beyondAscii = /[\u0080-\uffff]/;
+
 /** UTF-8 bytes; a lone surrogate counts as what replaces it. */
 export function textBytes(text: string | null): number {
   if (text === null) return 0;
   let bytes = text.length;
+  if (!beyondAscii.test(text)) return bytes;
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i);
     if (unit >= 0x80) bytes += unit >= 0x800 ? 2 : 1;
