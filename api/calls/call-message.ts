@@ -65,7 +65,7 @@ export function compileCallParser(contract: Contract): (text: unknown) => CallMe
       if (!isUnicode && hasLoneSurrogate(call)) return err(notUnicode);
       return callOf(call, emptied !== undefined);
     };
-    noteSpelling(body, emptied ?? text, nestingMax);
+    if (calls.some(hasValues)) noteSpelling(body, emptied ?? text, nestingMax);
     return { token, cancel, calls, check };
   };
 }
@@ -96,6 +96,15 @@ function exceedsDepth(value: unknown, levels: number): boolean {
 
 function isObject(value: unknown): value is Fields {
   return typeof value === "object" && value !== null;
+}
+
+/** The call is not validated yet. */
+function hasValues({ operation }: Fields): boolean {
+  return isObject(operation) && storesValues(operation["operation"]);
+}
+
+export function storesValues(operation: unknown): boolean {
+  return operation === "putConfig" || operation === "runTransaction";
 }
 
 function hasId(call: unknown): call is Fields & { readonly id: number } {
