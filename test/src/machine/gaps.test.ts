@@ -116,23 +116,6 @@ test("rows that come and go in order behind a deleted one cost one seek together
   expect([...staged.range(table, {})]).toEqual([["2000", "row"]]);
 });
 
-test("rows that come and go among deleted ones cost no seek", () => {
-  const base = new CountingTables();
-  const names = Array.from({ length: 100 }, (_, number) => String(1_000 + number));
-  for (const name of names) base.put(table, name, "old");
-  const staged = new StagedTables(base);
-  const deleted = names.filter((_, number) => number % 2 === 0);
-  for (const name of deleted) staged.delete(table, name);
-
-  base.touched = 0;
-  for (const name of deleted) {
-    staged.insert(table, name, "new");
-    staged.delete(table, name);
-  }
-  expect(base.touched).toBe(0);
-  expect([...staged.range(table, { limit: 1 })]).toEqual([["1001", "old"]]);
-});
-
 test("a row that is written again stays next to the smallest key above it", () => {
   const base = new MemoryTables();
   for (const name of ["a", "a\u0000", "b"]) base.put(table, name, "old");

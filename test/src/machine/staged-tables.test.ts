@@ -1,7 +1,7 @@
 /** Compares the staged layers with a plain map. */
 
 import * as fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { OrderedMap } from "../../../src/machine/state/ordered-map.ts";
 import { rememberedRequest } from "../../../src/machine/state/requests.ts";
 import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
@@ -253,6 +253,19 @@ describe("young rows", () => {
     expect(counts()).toEqual([1.25, 1, 2]);
     for (const name of ["locks", "leases"]) expect([...staged.range(name, {})]).toHaveLength(1);
     expect(counts()).toEqual([1.25, 1, 2]);
+  });
+
+  test("one that comes and goes in a gap changes neither the order nor the gaps", () => {
+    const base = new MemoryTables();
+    for (const name of ["a", "c"]) base.put(table, name, "old");
+    const staged = new StagedTables(base);
+    staged.delete(table, "a");
+
+    using set = vi.spyOn(OrderedMap.prototype, "set");
+    staged.insert(table, "b", "new");
+    staged.delete(table, "b");
+    expect(set).not.toHaveBeenCalled();
+    expect([...staged.range(table, {})]).toEqual([["c", "old"]]);
   });
 
   test("are gone after a reset", () => {
