@@ -61,6 +61,16 @@ test("a socket learns of a break that was applied before its grant was answered"
   expect(notices.count(sink)).toBe(0);
 });
 
+test("a lease that a lagging node learns of after its registration stays registered", () => {
+  const { notices, sink, apply, runTasks, living } = start("l2");
+  apply(released("b", "l2", "broken"));
+  expect(notices.register("l1", sink)).toBe(false);
+  living.add("l1");
+  expect(notices.register("l1", sink)).toBe(true);
+  runTasks();
+  expect(notices.has("l1", sink)).toBe(true);
+});
+
 test("a lease that ended long ago is not kept", () => {
   const { notices, sink } = start();
   expect(notices.register("l1", sink)).toBe(false);
