@@ -67,3 +67,24 @@ test("a client on two nodes is current once both configs have a change, but not 
   await pass(4000);
   expect(await stateAt(rejected)).toBe("unknown");
 });
+
+test("live configs that were opened with different tokens come together on one connection", async () => {
+  const { cluster, startProgram, until, pass, resultOf } = await scriptedWithSdk(1, { seed });
+  let token = "first";
+  const app = startProgram(cluster.nodes, { token: () => token }).client;
+  const operator = startProgram(cluster.nodes).client;
+  const rows = async () => {
+    unwrap(await resultOf(operator.config.put("other", 1)));
+    const { items } = unwrap(await resultOf(operator.cluster.clients({ prefix: "" })));
+    return items.map(({ prefixes, state }) => `${prefixes.toSorted()} ${state}`).toSorted();
+  };
+  for (const prefix of ["a/", "b/"]) {
+    const config = app.config.live(prefix);
+    await until(() => config.status.state === "live");
+    token = "second";
+  }
+  expect(await rows()).toEqual(["a/ behind", "b/ behind"]);
+
+  await pass(60_000);
+  expect(await rows()).toEqual(["a/,b/ current"]);
+});

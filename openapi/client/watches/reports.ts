@@ -9,6 +9,8 @@ export type Reporter = {
   readonly seen: () => Seen | undefined;
   /** The report for the node at the other end of `link`. */
   readonly reportOf: (seen: Seen, link: object) => wire.WatchReport;
+  /** Whether the client has a reporting watch that `link` does not carry. */
+  readonly isSplit: (link: object) => boolean;
   /**
    * Notes that a node has accepted the watch on `link`, until the returned function is called.
    * Meanwhile it calls `onOutdated` when the report may have changed without a change of the watch.
@@ -54,6 +56,7 @@ class ClientReports {
     return {
       seen,
       reportOf: (one, link) => this.#reportOf(extended(one), link),
+      isSplit: (link) => this.#elsewhere(link).length > 0,
       attach: (link, onOutdated) => {
         const session = { link, onOutdated };
         watch.sessions.add(session);
@@ -72,10 +75,14 @@ class ClientReports {
     if (this.#failed.size > 0 !== hadAny) this.#outdate();
   }
 
+  #elsewhere(link: object): readonly ReportingWatch[] {
+    return [...this.#watches].filter(
+      ({ sessions }) => ![...sessions].some((session) => session.link === link),
+    );
+  }
+
   #reportOf(own: Seen, link: object): wire.WatchReport {
-    const elsewhere = [...this.#watches]
-      .filter(({ sessions }) => ![...sessions].some((session) => session.link === link))
-      .map((watch) => watch.seen());
+    const elsewhere = this.#elsewhere(link).map((watch) => watch.seen());
     const revisions = elsewhere.map((seen) =>
       seen !== undefined && seen.storeId === own.storeId ? seen.revision : 0,
     );
