@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { EventEmitter } from "node:events";
 import net from "node:net";
 import tls from "node:tls";
-import { Manager } from "socket.io-client";
+import { Manager, NodeWebSocket } from "socket.io-client";
 
 /** What the SDK passes to the library. */
 type Options = {
@@ -15,6 +15,15 @@ type Options = {
   readonly query?: Readonly<Record<string, string>>;
   readonly auth: object;
   readonly extraHeaders: Readonly<Record<string, string>>;
+  /** 1.3.0 names its transport, and later releases pass a class. */
+  readonly transports: readonly [string | typeof NodeWebSocket];
+};
+
+/** What a light socket passes through the SDK's transport, which adds `finishRequest`. */
+type Passed = {
+  readonly ws: object;
+  readonly request: object;
+  readonly finishRequest: (request: object) => void;
 };
 
 /** Makes every SDK client of this process use light sockets, until the result is disposed. */
@@ -26,7 +35,18 @@ export function useLightSockets(): Disposable {
       return new LightSocket(new URL(this.uri), namespace, options);
     },
   });
-  return { [Symbol.dispose]: () => void Object.assign(Manager.prototype, { open, socket }) };
+  const { createSocket } = NodeWebSocket.prototype;
+  NodeWebSocket.prototype.createSocket = (_uri, _protocols, options) => {
+    const { ws, request, finishRequest } = options as Passed;
+    finishRequest(request);
+    return ws;
+  };
+  return {
+    [Symbol.dispose]() {
+      Object.assign(Manager.prototype, { open, socket });
+      NodeWebSocket.prototype.createSocket = createSocket;
+    },
+  };
 }
 
 /** Shared by all sockets, since each read is processed before the next. */
@@ -57,7 +77,8 @@ class LightSocket {
   #missingBytes = 0;
   #pingTimeout: NodeJS.Timeout | undefined;
 
-  constructor(url: URL, namespace: string, { path, query, auth, extraHeaders }: Options) {
+  constructor(url: URL, namespace: string, options: Options) {
+    const { path, query, auth, extraHeaders, transports } = options;
     this.#namespace = namespace;
     this.#auth = auth;
     const callback = (bytes: number) => {
@@ -70,7 +91,10 @@ class LightSocket {
       onread: { buffer: readBuffer, callback },
     };
     this.#connection = url.protocol === "https:" ? tls.connect(to) : net.connect(to);
-    Object.assign(this.#ws, { _req: { socket: this.#connection } });
+    const request = { socket: this.#connection, once: () => undefined, end: () => undefined };
+    const [transport] = transports;
+    if (typeof transport === "string") Object.assign(this.#ws, { _req: request });
+    else transport.prototype.createSocket(url.href, undefined, { ws: this.#ws, request });
     this.#connection.setNoDelay();
     this.#connection.on("error", (error) => this.#end(error.message));
     this.#connection.on("close", () => this.#end("socket hang up"));
