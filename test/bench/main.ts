@@ -266,7 +266,11 @@ bench
   .option("--small <count>", "keys in the small folder", count, 20)
   .option("--large <count>", "keys in the large folder", count, 10_000)
   .option("--runs <count>", "of each; the median and the range are printed", count, 5)
-  .option("--build <name>", "keyhold, a release's commit or a built checkout", "keyhold")
+  .option(
+    "--build <name>",
+    "of the nodes, the CLI and the console, but not the SDK: keyhold, a release's commit or a built checkout",
+    "keyhold",
+  )
   .action(runTools);
 
 bench

@@ -52,7 +52,7 @@ export function recallRequest(
   if (record === undefined) {
     if (!mayBeForgotten(draft.meta, request.since)) return undefined;
     const forgotten = err({ kind: "requestForgotten", requestId: request.id } as const);
-    // A stalled node may still propose an earlier attempt, whose grant nobody would release.
+    // A stalled node may still propose an earlier attempt, whose grant no client would release.
     if (isWithdrawal(draft, request, kind)) rememberRequest(draft, request, forgotten);
     return forgotten;
   }
