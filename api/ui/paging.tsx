@@ -1,6 +1,6 @@
 // Search and pagination keep their state in the URL, as `q` and `after`, so that a page can be
 // shared.
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ok, type Result } from "../../src/base/result.ts";
 import { currentUrl, goTo, setParameter } from "./routing.ts";
 
@@ -31,7 +31,8 @@ export function Search(props: { readonly label: string; readonly parameter?: str
   const { label, parameter = "q" } = props;
   const search = currentUrl.value.parameters.get(parameter) ?? "";
   const [typed, setTyped] = useState(search);
-  useEffect(() => setTyped(search), [search]);
+  // An effect after the paint would undo what was typed in between.
+  useLayoutEffect(() => setTyped(search), [search]);
   useEffect(() => {
     if (typed === search) return;
     const timer = setTimeout(() => {

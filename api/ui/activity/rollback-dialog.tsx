@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { LeftOut } from "../../../src/isomorphic/changes/left-out.ts";
 import { namesText } from "../../../src/isomorphic/notices/common.ts";
 import type { Outcome } from "../changes/changes.ts";
@@ -221,7 +221,7 @@ function Preview(props: {
   const { changes, toRevision, needsParts } = plan;
   const section = useRef<HTMLElement>(null);
   // Otherwise a second Enter in the form would confirm a preview that the user has not read.
-  useEffect(() => section.current?.focus({ preventScroll: true }), []);
+  useLayoutEffect(() => section.current?.focus({ preventScroll: true }), []);
   const title = (key: string) => (
     <label>
       <input
