@@ -26,6 +26,8 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
         (await page.locator(".change-text").allTextContents()).map((text) => text.trim()),
       )
       .toEqual(lines);
+  /** The list is drawn in parts, and is complete only when its watch has caught up. */
+  const untilLive = (page) => page.getByText("Loading ...").waitFor({ state: "detached" });
   const send = async (token: string, method: string, path: string, body?: object) => {
     const response = await sendAs(site.api.on, token, { method, path, body });
     expect(response.status, JSON.stringify(response.body)).toBeLessThan(300);
@@ -52,12 +54,9 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await expectLines(page, [created, updated, first]);
     await transact(carol, [{ key: odd, delete: true }]);
     await expectLines(page, [deleted, created, updated, first]);
-    expect(await page.locator(".byline > a").allTextContents()).toEqual([
-      "carol",
-      "carol",
-      "admin",
-      "admin",
-    ]);
+    await expect
+      .poll(() => page.locator(".byline > a").allTextContents())
+      .toEqual(["carol", "carol", "admin", "admin"]);
     await page.getByText(hostile, { exact: true }).waitFor();
     await press(button(page, /^Diff of shop\/pool/).first(), "Enter");
     await page.locator("ins").getByText("12345678901234567891").waitFor();
@@ -131,7 +130,8 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     await dialog.getByText('"worse"').waitFor();
     expect(await site.get("time/new")).toBe("1");
     await confirm(page, "Roll back");
-    await page.getByText("Rolled back time/.").waitFor();
+    // The result takes the focus, and so would take the next key too.
+    await page.locator(":focus").getByText("Rolled back time/.").waitFor();
     const values = await Promise.all(
       ["time/changed", "time/deleted", "time/new", "time-key"].map(site.get),
     );
@@ -205,6 +205,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     const revisions = page.getByRole("article");
     await press(button(page, "Show older changes"), "Enter");
     await revisions.nth(4).waitFor();
+    await untilLive(page);
     await press(button(revisions.first(), "Show 44 more"), "Enter");
     await revisions.first().getByText("many/9 3 → 4").waitFor();
 
@@ -268,6 +269,7 @@ describe.skipIf(!hasBrowser)("activity in the console", () => {
     );
     const page = await site.openWith(token, "activity/hush/");
     await page.getByText("sensitive: ").waitFor();
+    await untilLive(page);
     for (const diff of await button(page, /^Diff of (_staged\/)?hush/).all()) await diff.click();
     await button(page, "Roll back this key").click();
     const dialog = page.getByRole("dialog").first();

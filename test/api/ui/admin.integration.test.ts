@@ -390,9 +390,11 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await field(page, "Needs approval").check();
     const warning = dialog(page).locator(".violation");
     await warning.waitFor();
-    expect(await warning.allInnerTexts()).toEqual([
-      "The role webteam (webteam) may change these keys, but cannot propose a change. Grant it read,write:config:_staged/live/web/*.",
-    ]);
+    await expect
+      .poll(() => warning.allInnerTexts())
+      .toEqual([
+        "The role webteam (webteam) may change these keys, but cannot propose a change. Grant it read,write:config:_staged/live/web/*.",
+      ]);
     await checkLooks(page, "admin-policy-approval");
     await submit(page, "Save", "Saved the policy");
 
@@ -501,7 +503,7 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
         .evaluateAll((all) => all.map((one) => one.ariaLabel ?? one.textContent));
     await see(page, "you need write permission on its key under _policies/");
     await row(page, "theirs/").waitFor();
-    expect(await enabled()).toEqual(["New policy", "Edit mine/"]);
+    await expect.poll(enabled).toEqual(["New policy", "Edit mine/"]);
     await checkLooks(page, "admin-denied");
     const reasons = {
       Schemas: "you need write permission on its key under _schemas/",
@@ -552,7 +554,7 @@ describe.skipIf(!hasBrowser)("three nodes without authentication", transcript, (
   test("the leader's pages list the backups and report a failure", async () => {
     const leader = await cluster.leader();
     await expect
-      .poll(async () => unwrap(await client.cluster.backups()).backups.length, { timeout: 20_000 })
+      .poll(async () => unwrap(await client.cluster.backups()).backups.length)
       .toBeGreaterThan(0);
     const { page, problems } = await openPage(browser, `${leader.apiUrl}/ui#admin/backups`);
     for (const text of ["<b>backups", "Every second, keeping 3 backups", /^keyhold-.*\.snapshot$/])
@@ -562,7 +564,7 @@ describe.skipIf(!hasBrowser)("three nodes without authentication", transcript, (
     writeFileSync(join(directory, "<b>backups"), "not a directory");
     const failure = async () =>
       unwrap(await client.cluster.backups({ endpoint: leader.apiUrl })).lastFailure;
-    await expect.poll(failure, { timeout: 20_000 }).toBeDefined();
+    await expect.poll(failure).toBeDefined();
     await page.evaluate('location.hash = "cluster"');
     await see(page, "All 3 voters are available");
     await see(page, "check the leader's log");
@@ -633,15 +635,15 @@ describe.skipIf(!hasBrowser)("three nodes without authentication", transcript, (
     await submit(page, "Replace", "Replaced n3 with n4.");
     await button(page, "Promote n5").click();
     await submit(page, "Promote", "n5 is a voter.");
-    expect(await members()).toEqual(["n1 voter", "n2 voter", "n4 voter", "n5 voter"]);
+    await expect.poll(members).toEqual(["n1 voter", "n2 voter", "n4 voter", "n5 voter"]);
     await button(page, "Remove n4").click();
     expect(await button(dialog(page), "Remove").isDisabled()).toBe(true);
     await field(page, "To confirm, type n4").fill("n4");
     await submit(page, "Remove", "Removed n4.");
-    expect(await members()).toEqual(["n1 voter", "n2 voter", "n5 voter"]);
+    await expect.poll(members).toEqual(["n1 voter", "n2 voter", "n5 voter"]);
     await button(page, "Make leader n1").click();
     await submit(page, "Transfer leadership", "Transferred the leadership to n1.");
-    expect((await cluster.leader()).id).toBe("n1");
+    await expect.poll(async () => (await cluster.leader()).id).toBe("n1");
     expect(problems).toEqual([]);
     await page.context().close();
   });

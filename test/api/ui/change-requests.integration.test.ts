@@ -219,7 +219,7 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
     expect(await site.get("hot/pool")).toBe("6");
     await bob.getByLabel("Overwrite the 1 key").check();
     await confirm(bob, "Approve");
-    await expect.poll(() => site.get("hot/pool"), { timeout: 10_000 }).toBe("20");
+    await expect.poll(() => site.get("hot/pool")).toBe("20");
   });
 
   test("bringing a request up to date merges a hotfix, shows conflicts, and keeps the override in view", async () => {
@@ -314,12 +314,12 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
         await page.getByLabel("Reason (required)").fill("INC-42");
         await page.getByRole("button", { name: /^Override and/ }).click();
         const last = async () => unwrap(await dee.config.changes(key)).items[0].override;
-        await expect.poll(last, { timeout: 10_000 }).toEqual({ reason: "INC-42" });
+        await expect.poll(last).toEqual({ reason: "INC-42" });
       } else {
         if (name === "folder" || name === "promote") await checkLooks(page, `propose-${name}`);
         await page.getByRole("button", { name: /^Propose( rollout)?$/ }).click();
         const waiting = async () => unwrap(await dee.config.requests.list({ prefix })).items;
-        await expect.poll(waiting, { timeout: 10_000 }).toHaveLength(1);
+        await expect.poll(waiting).toHaveLength(1);
         unwrap(await reviewer.config.requests.approve((await waiting())[0]));
       }
       expect(await site.get(key)).toBe(left);
@@ -356,8 +356,11 @@ describe.skipIf(!hasBrowser)("change requests in the console", () => {
     ]) {
       await page.setViewportSize(size);
       for (const part of [leftOut, button(dialog, "Propose")]) {
-        const { y, height } = await part.boundingBox();
-        expect([y > 0, y + height < size.height]).toEqual([true, true]);
+        const edgesInView = async () => {
+          const { y, height } = await part.boundingBox();
+          return [y > 0, y + height < size.height];
+        };
+        await expect.poll(edgesInView).toEqual([true, true]);
       }
       expect((await dialog.locator(".change").first().boundingBox()).height).toBeLessThan(32);
     }

@@ -46,7 +46,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await checkLooks(page, "key-clients");
 
     await press(page.getByRole("link", { name: "See the clients" }), "Enter");
-    await expect.poll(() => rowsOf(page).count(), { timeout: 10_000 }).toBe(2);
+    await expect.poll(() => rowsOf(page).count()).toBe(2);
     await see(rowsOf(page).first(), "shop/size: keeps its last valid value");
     expect(await page.getByRole("columnheader", { name: "Principal" }).count()).toBe(0);
 
@@ -78,7 +78,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
     await see(clientsIn(page), "1 client has received this step of the rollout.");
     const all = await site.open("ann", "clients/roll/size");
     await see(all, "2 clients: 1 rejected, 1 current");
-    expect(await rowsOf(all).count()).toBe(2);
+    await expect.poll(() => rowsOf(all).count()).toBe(2);
     await checkLooks(page, "rollout-clients");
     await button(page, "Promote").click();
     await see(clientsIn(page.getByRole("dialog")), "canary-1 keeps its last valid value");

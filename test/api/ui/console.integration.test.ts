@@ -144,7 +144,9 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByLabel("Comment (optional)").fill("more load");
     await button(page, "Add to draft").click();
     await button(page, "Edit").click();
-    expect(await value(page).innerText()).toBe('{ "size": 2, "id": 12345678901234567890 }');
+    await expect
+      .poll(() => value(page).innerText())
+      .toBe('{ "size": 2, "id": 12345678901234567890 }');
     expect(await page.getByLabel("Comment").inputValue()).toBe("more load");
     await button(page, "Add to draft").click();
     for (const [key, text] of [
@@ -169,6 +171,8 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await checkLooks(page, "draft");
     await confirm(page, "Drop my change");
     await page.getByText("2 unsaved changes").waitFor();
+    // The title takes the focus, and so would take the comment too.
+    await dialog.locator("h2:focus").waitFor();
     await site.put("draft/name", '"meanwhile"');
     await page.getByLabel("Comment").fill("the rest");
     await confirm(page, "Save");
@@ -205,6 +209,8 @@ describe.skipIf(!hasBrowser)("the console", () => {
     );
 
     await page.getByRole("link", { name: "edit/", exact: true }).click();
+    // Entering a folder closes the form in an effect, which has run once the keys are listed.
+    await page.getByTestId("key-edit/pool").waitFor();
     await button(page, "New key").click();
     await page.getByLabel("Key", { exact: true }).fill("edit/greeting");
     await value(page).fill(hostile);
@@ -255,6 +261,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.locator("main:focus").waitFor();
 
     await page.getByRole("link", { name: "focus/", exact: true }).click();
+    await page.getByTestId("key-focus/size").waitFor();
     await press(button(page, "New key"), "Enter");
     await page.getByLabel("Key", { exact: true }).fill("focus/new");
     await value(page).fill("1");
@@ -364,13 +371,21 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("shows a conflict in the next transaction while policies wait for their keys", async () => {
     const keys = numbered("late/", 64);
     const policies = Object.keys(keys).map((key) => [`_policies/${key}`, { keysMax: 5 }]);
-    // The policies of other tests would leave no room for these.
-    const page = await previewImport({ ...Object.fromEntries(policies), ...keys }, (opened) =>
-      opened.route("**/v1/policies*", (route) =>
+    let isReadAgain = false;
+    const page = await previewImport({ ...Object.fromEntries(policies), ...keys }, (opened) => {
+      opened.on("response", (response) => {
+        isReadAgain ||=
+          response.url().endsWith("/v1/batch") &&
+          response.request().postData().includes("late/163");
+      });
+      // The policies of other tests would leave no room for these.
+      return opened.route("**/v1/policies*", (route) =>
         route.fulfill({ json: { items: [], sensitivePrefixes: [], protectedPrefixes: [] } }),
-      ),
-    );
+      );
+    });
     await page.getByText("Save 128 changes?").waitFor();
+    // The dialog reads its keys again when it opens, and a conflict found then would disable Save.
+    await expect.poll(() => isReadAgain).toBe(true);
     await site.put("late/163", "0");
     await confirm(page, "Save");
     await page.getByRole("region", { name: "Conflict on late/163" }).waitFor();

@@ -28,15 +28,17 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
   const button = (page, name: string) => page.getByRole("button", { name, exact: true });
   const expectRows = (page, name: string, expected: unknown[][]) =>
     expect
-      .poll(
-        async () => {
-          const rows = await page.getByRole("table", { name }).locator("tbody tr").all();
-          return Promise.all(rows.map((row) => row.locator("th, td").allTextContents()));
-        },
-        { timeout: 10_000 },
-      )
+      .poll(async () => {
+        const rows = await page.getByRole("table", { name }).locator("tbody tr").all();
+        return Promise.all(rows.map((row) => row.locator("th, td").allTextContents()));
+      })
       .toEqual(expected);
   const any = expect.any(String);
+  /** Matches `text`, also if the test is so slow that its "just now" has become minutes. */
+  const recentCell = (text: string) => {
+    const pattern = text.split("just now").map(RegExp.escape).join("(just now|\\d minutes? ago)");
+    return expect.stringMatching(new RegExp(`^${pattern}$`));
+  };
 
   test("triggers one run if the first response was lost", async () => {
     await run("lost/job", 1);
@@ -137,7 +139,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
 
     const list = await site.open("admin", "jobs?q=ops/");
     await expectRows(list, "Jobs", [
-      [name, `pausedPaused by admin just now: ${reason}`, any, any, any, "–"],
+      [name, recentCell(`pausedPaused by admin just now: ${reason}`), any, any, any, "–"],
     ]);
     await checkLooks(list, "jobs-paused");
     const home = await site.open("admin", "home");
@@ -163,8 +165,13 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     const expectWaits = (automatic: unknown, retry: string, triggered: string) =>
       expectRows(page, "Waiting runs", [
         ["2attempt 2", "automatically", automatic, "Withdraw"],
-        ["1attempt 2", "by admin just now", retry, "Withdraw"],
-        [expect.stringMatching(/triggered$/), `by admin just now${hostile}`, triggered, "Withdraw"],
+        ["1attempt 2", recentCell("by admin just now"), retry, "Withdraw"],
+        [
+          expect.stringMatching(/triggered$/),
+          recentCell(`by admin just now${hostile}`),
+          triggered,
+          "Withdraw",
+        ],
       ]);
     await expectWaits(expect.stringContaining(overtaken), "a scheduler", "the runs above");
     const { dueAt } = (await send("GET", name, "")).requests[0];
@@ -202,6 +209,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     await button(page, "Withdraw tick 1").click();
     await page.getByText("No further attempt follows").waitFor();
     await button(page, "Withdraw request").click();
+    await page.locator("[role=status]:focus").waitFor();
     await page.getByText("failing", { exact: true }).waitFor();
     expect(await button(page, "Cancel run").count()).toBe(0);
   });
@@ -226,7 +234,7 @@ describe.skipIf(!hasBrowser)("the console's jobs", () => {
     const held = [];
     await page.route(`**/${action}*`, (route) => void held.push(route), { times: 1 });
     return {
-      arrival: () => expect.poll(() => held.length, { timeout: 10_000 }).toBe(1),
+      arrival: () => expect.poll(() => held.length).toBe(1),
       release: () => held[0].continue(),
     };
   };

@@ -39,7 +39,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     return Promise.all(rows.map((row) => row.locator("th, td").allTextContents()));
   };
   const expectRows = (page, name: string, rows: unknown[][]) =>
-    expect.poll(() => rowsOf(page, name), { timeout: 10_000 }).toEqual(rows);
+    expect.poll(() => rowsOf(page, name)).toEqual(rows);
   const [time, any] = [expect.stringMatching(/^\d.* s$/), expect.any(String)];
 
   test("shows a lock's holder, waiters and history, and breaks it by keyboard", async () => {
@@ -67,10 +67,10 @@ describe.skipIf(!hasBrowser)("the console", () => {
       [hostile, `${first.fence}`, "–", time, any, `Broken: ${hostile}`],
     ]);
     await page.getByRole("region", { name: "Timeline" }).getByText("1 of 2").waitFor();
-    expect([
-      await page.locator("rect.hold").count(),
-      await page.locator("rect.wait").count(),
-    ]).toEqual([2, 1]);
+    // The next grant is a watch item of its own, which is drawn a frame after the break.
+    const bars = () =>
+      Promise.all(["rect.hold", "rect.wait"].map((bar) => page.locator(bar).count()));
+    await expect.poll(bars).toEqual([2, 1]);
     await checkLooks(page, "lock");
   });
 
@@ -237,7 +237,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
       ["newcomer", "orders", any, "2", time, time],
     ]);
     await page.getByText("Earlier revisions were compacted").waitFor();
-    expect(await page.locator("rect.hold").count()).toBe(1);
+    await expect.poll(() => page.locator("rect.hold").count()).toBe(1);
   });
 
   test("pages through a folder without losing or repeating a row, also while it changes", async () => {
@@ -252,14 +252,14 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await Promise.all(names.map((name) => site.put(`paged/${name}`, "1")));
     const page = await open("admin", "config/paged/");
     const shown = () => page.getByRole("rowheader").allTextContents();
-    await expect.poll(shown, { timeout: 10_000 }).toEqual(["dir/", ...names.slice(2, -1)]);
+    await expect.poll(shown).toEqual(["dir/", ...names.slice(2, -1)]);
     await site.put("paged/a", "1");
-    await expect.poll(shown, { timeout: 10_000 }).toEqual(["dir/", "a", ...names.slice(2, -2)]);
+    await expect.poll(shown).toEqual(["dir/", "a", ...names.slice(2, -2)]);
     await press(button(page, "Next page"), "Enter");
-    await expect.poll(shown, { timeout: 10_000 }).toEqual(names.slice(-2));
+    await expect.poll(shown).toEqual(names.slice(-2));
     expect(page.url()).toContain("#config/paged/?after=paged%2Fk197");
     await page.getByLabel("Search names and values").fill("k100");
-    await expect.poll(shown, { timeout: 10_000 }).toEqual(["k100"]);
+    await expect.poll(shown).toEqual(["k100"]);
   });
 
   test("offers new keys and imports only where the caller may write or propose", async () => {
@@ -285,6 +285,11 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await expectView("Administration");
     await page.keyboard.press("1");
     await expectView("Keys");
+    // A change of view closes the menu in an effect, which has run once the keys are listed.
+    await page
+      .getByText(/^[\d,]+ (key|folder)|There are no keys here yet/)
+      .first()
+      .waitFor();
     await page.setViewportSize({ width: 390, height: 800 });
     expect(await link(page, "Locks").isVisible()).toBe(false);
     await press(button(page, "Menu"), "Enter");

@@ -66,15 +66,12 @@ describe.skipIf(!hasBrowser)("the first screen and the shell", () => {
     unwrap(await admin.config.requests.reject(request, { reason: "Too small" }));
     await see(region(own, "Your requests"), "Too small");
     await region(page, "To review").waitFor({ state: "detached" });
-    expect(await own.locator("main h2").allTextContents()).toEqual([
-      "Your requests",
-      "Running rollouts",
-      "Keys",
-      "Recent changes",
-    ]);
+    await expect
+      .poll(() => own.locator("main h2").allTextContents())
+      .toEqual(["Your requests", "Running rollouts", "Keys", "Recent changes"]);
     expect(denied).toEqual([]);
     await region(own, "Your requests").getByRole("link", { name: "shop/pool" }).click();
-    expect(own.url()).toContain(`#review?id=${request.id}`);
+    await expect.poll(() => own.url()).toContain(`#review?id=${request.id}`);
   });
 
   test("lists a person's change beside a busy counter and a busy key", async () => {
@@ -93,8 +90,8 @@ describe.skipIf(!hasBrowser)("the first screen and the shell", () => {
     await write(20, (index) => admin.config.put("shop/status", index));
     await site.put("shop/last", "1");
     await see(region(page, "Recent changes"), "shop/last");
-    const shown = (await lines(page)).map((line) => line.split(" ")[0]);
-    expect(shown).toEqual(["shop/last", ...Array(3).fill("shop/status"), "shop/pool"]);
+    const shown = async () => (await lines(page)).map((line) => line.split(" ")[0]);
+    await expect.poll(shown).toEqual(["shop/last", ...Array(3).fill("shop/status"), "shop/pool"]);
   });
 
   test("Activity shows a prefix's policy and an override, each in one line, and counters on request", async () => {
@@ -137,7 +134,7 @@ describe.skipIf(!hasBrowser)("the first screen and the shell", () => {
     // The checkbox shows the URL's filter, which changes only after the click has been handled.
     await page.getByLabel("Show counters").click();
     await see(page, "prod/hits 1 → 2");
-    expect(await page.getByLabel("Show counters").isChecked()).toBe(true);
+    await expect.poll(() => page.getByLabel("Show counters").isChecked()).toBe(true);
   });
 
   test("a hidden tab closes its watch, and says that it is behind until it has caught up", async () => {

@@ -30,7 +30,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     expect(written?.status, key).toBeLessThan(300);
   };
   const see = (page: Page | Locator, text: string | RegExp) =>
-    page.getByText(text).first().waitFor({ timeout: 10_000 });
+    page.getByText(text).first().waitFor();
 
   beforeAll(async () => {
     [cluster, browser] = await Promise.all([TestCluster.start(), startBrowser()]);
@@ -121,14 +121,14 @@ describe.skipIf(!hasBrowser)("the page", () => {
       (await call(node.apiUrl, { path: "/v1/config/app/decided" }))?.body["value"];
     await page.getByRole("button", { name: "Approve" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Approve" }).click();
-    await expect.poll(stored, { timeout: 10_000 }).toBe("proposed");
+    await expect.poll(stored).toBe("proposed");
     const json = { value: "rolled out", steps: [{ percent: 5 }] };
     await call(node.apiUrl, { method: "POST", path: "/v1/rollouts/app/decided/start", json });
     await see(page, "New value: 5% of clients");
     expect(await findings(page)).toEqual([]);
     await page.getByRole("button", { name: "Promote" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Promote" }).click();
-    await expect.poll(stored, { timeout: 10_000 }).toBe("rolled out");
+    await expect.poll(stored).toBe("rolled out");
     expect(problems).toEqual([]);
     await page.context().close();
   });
@@ -202,13 +202,13 @@ describe.skipIf(!hasBrowser)("the page", () => {
       );
     };
     // Query the cluster before and after, so that the test's own delay does not matter.
-    const [beforeMs, shown, afterMs] = [
-      await leftMs(),
-      await remaining.innerText(),
-      await leftMs(),
-    ];
-    expect(1_000 * Number.parseFloat(shown)).toBeLessThan(beforeMs + 1_500);
-    expect(1_000 * Number.parseFloat(shown)).toBeGreaterThan(afterMs - 1_500);
+    const errorMs = async () => {
+      const beforeMs = await leftMs();
+      const shownMs = 1_000 * Number.parseFloat(await remaining.innerText());
+      return Math.max(shownMs - beforeMs, (await leftMs()) - shownMs);
+    };
+    // A late frame or a slow response puts the countdown off until the next one.
+    await expect.poll(errorMs).toBeLessThan(1_500);
     expect(await page.getByRole("columnheader").allInnerTexts()).toEqual([
       "Lock",
       "Holder",
@@ -241,7 +241,7 @@ describe.skipIf(!hasBrowser)("the page", () => {
     await call(node.apiUrl, {
       method: "POST",
       path: "/v1/locks/axe/acquire",
-      json: { ttlMs: 60_000, owner: "me" },
+      json: { ttlMs: 600_000, owner: "me" },
     });
     for (const { seen, ...look } of [
       { colorScheme: "light", seen: views },
@@ -250,6 +250,10 @@ describe.skipIf(!hasBrowser)("the page", () => {
       const { page, problems } = await openPage(browser, `${node.apiUrl}/ui`, look);
       for (const view of seen) {
         await page.evaluate(`location.hash = ${JSON.stringify(view)}`);
+        // The previous view has commands too.
+        await page
+          .locator(`#views [aria-current][href="#${view.split("/")[0]}"]`)
+          .waitFor({ state: "attached" });
         await page.locator("main .ways").waitFor();
         expect(await findings(page), `${view} ${look.colorScheme}`).toEqual([]);
         // None of the three widths scrolls horizontally.

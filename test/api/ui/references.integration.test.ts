@@ -120,12 +120,12 @@ describe.skipIf(!hasBrowser)("in a browser", () => {
     const field = (schema: string, name: string) =>
       page.locator(`#${schemaAnchor(schema)}`).getByText(name);
     await field("WatchOpen", "targets").first().waitFor();
-    expect(await shown()).toEqual([schemaAnchor("WatchOpen")]);
+    await expect.poll(shown).toEqual([schemaAnchor("WatchOpen")]);
     expect(await field("WatchBatch", "events").count()).toBe(0);
 
     await page.locator(`#link-${schemaAnchor("WatchBatch")}`).click();
     await field("WatchBatch", "events").first().waitFor();
-    expect(await shown()).toEqual([schemaAnchor("WatchBatch")]);
+    await expect.poll(shown).toEqual([schemaAnchor("WatchBatch")]);
     expect(await field("WatchOpen", "targets").count()).toBe(0);
 
     await page.evaluate(`location.hash = "${schemaAnchor("Gone")}"`);
@@ -135,7 +135,9 @@ describe.skipIf(!hasBrowser)("in a browser", () => {
   test("the SDK's search leads to a method with its example", async () => {
     const page = await open("/sdk");
     await page.getByRole("button", { name: "Search" }).click();
-    await page.waitForFunction("window.searchData !== undefined");
+    // The index is unpacked after it has loaded, and a search before that finds nothing.
+    await page.getByText("Preparing search index").waitFor({ state: "detached" });
+    await page.locator("#tsd-search-input:focus").waitFor();
     await page.keyboard.type("tryAcquire");
     await page
       .getByRole("option", { name: /LockClient\.tryAcquire/ })

@@ -86,18 +86,22 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
 
     const card = cardOf(page, key);
     await card.getByRole("link", { name: healthKey }).waitFor();
-    expect(await card.locator(".diff-row > *").allTextContents()).toEqual([
-      "Old value: 90% of clients",
-      "New value: 10% of clients",
-      '"meanwhile"',
-      JSON.stringify(hostile),
-    ]);
-    expect(await card.getByRole("listitem").allTextContents()).toEqual([
-      "10%for 30 minutesnow",
-      "50%for 2 hours",
-      "90%until you decide",
-      "All clientswhen promoted",
-    ]);
+    await expect
+      .poll(() => card.locator(".diff-row > *").allTextContents())
+      .toEqual([
+        "Old value: 90% of clients",
+        "New value: 10% of clients",
+        '"meanwhile"',
+        JSON.stringify(hostile),
+      ]);
+    await expect
+      .poll(() => card.getByRole("listitem").allTextContents())
+      .toEqual([
+        "10%for 30 minutesnow",
+        "50%for 2 hours",
+        "90%until you decide",
+        "All clientswhen promoted",
+      ]);
     await card.getByText(/50% of clients in (30|2\d) min/).waitFor();
     await checkLooks(page, "rollouts");
 
@@ -235,13 +239,15 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
       rollout: { ...kept, percent: 30 },
     });
     await cardOf(bob, "raise/flag").getByText("Started or last raised by ann").waitFor();
-    expect(await cardOf(bob, "raise/flag").getByRole("listitem").allTextContents()).toEqual([
-      "5%done",
-      "20%done",
-      "30%for 2 hoursnow",
-      "50%until you decide",
-      "All clientswhen promoted",
-    ]);
+    await expect
+      .poll(() => cardOf(bob, "raise/flag").getByRole("listitem").allTextContents())
+      .toEqual([
+        "5%done",
+        "20%done",
+        "30%for 2 hoursnow",
+        "50%until you decide",
+        "All clientswhen promoted",
+      ]);
     await checkLooks(bob, "rollout-raised");
   });
 

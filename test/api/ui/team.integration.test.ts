@@ -178,7 +178,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
       for (const key of ["End", "0", "Control+End"]) await page.keyboard.press(key);
       await page.keyboard.type("c: 3\n");
       await button(page, "Save").click();
-      await expect.poll(() => stored(`prod/web/${name}`), { timeout: 20_000 }).toBe(after);
+      await expect.poll(() => stored(`prod/web/${name}`)).toBe(after);
       await button(page, "Edit").waitFor();
     }
   });
@@ -190,7 +190,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
     await button(page, "Select all but deletions").click();
     await button(page, "Copy 130 selected").waitFor();
     const first = page.getByRole("row").nth(1);
-    expect(await first.locator("td mark").allTextContents()).toEqual(["7", "0"]);
+    await expect.poll(() => first.locator("td mark").allTextContents()).toEqual(["7", "0"]);
   });
 
   test("sensitive values are masked in the console until revealed, and in the CLI's tables", async () => {

@@ -135,6 +135,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("refuses a new key with a mistyped name, and says that a name is taken", async () => {
     await site.put("named/taken", "1");
     const page = await site.open("ann", "config/named/");
+    await page.getByTestId("key-named/taken").waitFor();
     await button(page, "New key").click();
     await value(page).fill("2");
     const name = page.getByLabel("Key", { exact: true });
