@@ -52,7 +52,8 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
     if ("encrypted" in socket && gateway.socketCount() >= fastSocketsMax) limitWriteSize(socket);
     // With TLS, more than ten layers listen for `close`, which Node.js would report as a leak.
     socket.setMaxListeners(20);
-    gateway.handleUpgrade(request, socket, head);
+    const input = gateway.handleUpgrade(request, socket, head);
+    if (input !== undefined) readThrottle.offerChunks(socket, input.take);
   });
 }
 

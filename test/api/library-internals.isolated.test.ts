@@ -7,7 +7,6 @@ import { io } from "socket.io-client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { SharedTail } from "../../api/watch/frames.ts";
 import { adaptSocket, trackBuffering } from "../../api/watch/socket-adapter.ts";
-import { startApi } from "../kit/api/harness.ts";
 
 async function listen(server: ReturnType<typeof createServer>): Promise<number> {
   onTestFinished(() => server.close().closeAllConnections());
@@ -28,7 +27,7 @@ test("a net.Socket with a data listener feeds the HTTP parser through push, and 
   await expect.poll(() => read.mock.calls.length).toBeGreaterThan(0);
 });
 
-test("Engine.IO's transport has a WebSocket that can be paused, and emits ready after a write", async () => {
+test("Engine.IO's transport emits ready after a write", async () => {
   const http = createServer();
   const server = new Server(http, { transports: ["websocket"] });
   const client = io(`http://127.0.0.1:${await listen(http)}`, {
@@ -41,9 +40,6 @@ test("Engine.IO's transport has a WebSocket that can be paused, and emits ready 
   });
   const [socket] = await once(server, "connection");
   const { transport } = socket.conn;
-  transport.socket.pause();
-  expect(socket.request.socket.isPaused()).toBe(true);
-  transport.socket.resume();
   socket.emit("event");
   await once(transport, "ready");
 });
@@ -75,24 +71,4 @@ test("a shared frame keeps its order, whether or not Engine.IO has buffered pack
   });
   expect(buffering).toEqual([false, true, true]);
   await expect.poll(() => received).toEqual(["a", "shared a", "b", "shared b", "ü", "shared ü"]);
-});
-
-test("the receiver of ws reports the bytes of an incomplete message", async () => {
-  const api = await startApi({ watch: { unauthenticatedMsMax: 60_000 } });
-  const socket = connect(api.api.port, "127.0.0.1").on("error", () => undefined);
-  onTestFinished(() => {
-    socket.destroy();
-    return api.stop();
-  });
-  socket.write(
-    `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\nHost: 127.0.0.1:${api.api.port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n`,
-  );
-  await once(socket, "data");
-  // A whole fragment of 100 bytes, and 20 of the next one's 100. The frame headers are not kept.
-  const fragment = (opcode: number, sent: number) =>
-    Buffer.from([opcode, 0x80 | 100, 0, 0, 0, 0, ...Buffer.alloc(sent, "x")]);
-  socket.write(Buffer.concat([fragment(1, 100), fragment(0, 20)]));
-  await expect
-    .poll(async () => (await api.api.metrics.render()).text)
-    .toContain("\nkeyhold_watch_backlog_bytes 120\n");
 });

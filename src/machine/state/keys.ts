@@ -60,6 +60,8 @@ const spanName = cachedFixed();
 const changesName = cachedFixed();
 const versionsName = cachedFixed();
 const requestsName = cachedFixed();
+/** All commands of an entry have the same time. */
+const dueName = cachedFixed();
 
 /** The first revision of a span, which names it. */
 function spanOf(revision: number): number {
@@ -287,7 +289,7 @@ export function parseDeadlineKey(row: string): {
 }
 /** The bound below which all keys of `deadlines` are due at `now`. */
 export function deadlinesAfter(now: ClusterTimeMs): string {
-  return fixed(now + 1);
+  return dueName(now + 1);
 }
 
 /**
