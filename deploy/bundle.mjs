@@ -89,8 +89,12 @@ const settings = {
   target: "node26",
   // These load native code from their own directories.
   external: ["lmdb", "msgpackr"],
-  // The package's default build loads its files in a way that a bundler cannot follow.
-  alias: { "jsonc-parser": "jsonc-parser/lib/esm/main.js" },
+  alias: {
+    // The package's default build loads its files in a way that a bundler cannot follow.
+    "jsonc-parser": "jsonc-parser/lib/esm/main.js",
+    // The build for Node.js reads LOG_TOKENS for every token, and prints the file if that is set.
+    yaml: "./node_modules/yaml/browser/index.js",
+  },
   // CommonJS packages load built-in modules with `require`.
   banner: {
     js: 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);',

@@ -71,6 +71,15 @@ test("an export can be edited and applied repeatedly, but a stale copy does not 
   expect((await run("apply", "git.yaml")).status).toBe(4);
 });
 
+test("the debug variables of the YAML library do not print a file's values", async () => {
+  save("secret.yaml", "password: hunter2\n");
+  const { status, stdout, stderr } = await keyhold(
+    ["apply", "secret.yaml", "--prefix", "t/debug/", "-o", "raw"],
+    { env: { ...env, LOG_STREAM: "app", LOG_TOKENS: "1" }, cwd: directory },
+  );
+  expect([status, stdout + stderr]).toEqual([0, expect.not.stringContaining("hunter2")]);
+});
+
 test("extra keys are found under --prefix, and under the prefix of another store's export", async () => {
   await Promise.all([admin.config.put("t/web/old", 1), admin.config.put("t/webs", 1)]);
   save("web.toml", "[db]\nversion = 1.10\n");
