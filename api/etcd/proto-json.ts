@@ -15,12 +15,14 @@ export type Reader<Value> = (
 /** The type that a reader returns. */
 export type Read<Of> = Of extends Reader<infer Value> ? Value : never;
 
-/** Bytes in base64, which may have line breaks; default: none. */
+/** Bytes in either alphabet of base64, with optional padding and line breaks; default: none. */
 export const bytes: Reader<Buffer> = (json, report) => {
   if (json === undefined || json === null) return nothing;
   const joined = typeof json === "string" ? json.replaceAll(/[\r\n]+/g, "") : undefined;
   const isBase64 =
-    joined !== undefined && joined.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(joined);
+    joined !== undefined &&
+    (joined.endsWith("=") ? joined.length % 4 === 0 : joined.length % 4 !== 1) &&
+    /^[\w+/-]*={0,2}$/.test(joined);
   if (!isBase64) report("must be base64");
   return isBase64 ? Buffer.from(joined, "base64") : nothing;
 };

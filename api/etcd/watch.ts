@@ -107,7 +107,7 @@ export async function watch(
 type Selection = { readonly target: WatchTarget; readonly includes: (name: string) => boolean };
 
 function selectionOf({ key, range_end: end }: CreateRequest): Result<Selection, EtcdError> {
-  if (end.length > 0 && key.length > 0) {
+  if (end.length > 0) {
     const { prefix, includes } = rangeOf(key, end);
     return ok({ target: { kind: "config", prefix }, includes });
   }

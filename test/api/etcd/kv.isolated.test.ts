@@ -130,7 +130,9 @@ describe("an invalid request gets etcd's error code and message", () => {
   ])[] = [
     ["/kv/put", '{"value":"<x>"}', 400, 3, "etcdserver: key is not provided"],
     ["/kv/put", "", 400, 3, "etcdserver: key is not provided"],
-    ["/kv/put", '{"key":"Zm9"}', 400, 3, "key must be base64."],
+    ["/kv/put", '{"key":"Zm9vY"}', 400, 3, "key must be base64."],
+    ["/kv/put", '{"key":"Zg="}', 400, 3, "key must be base64."],
+    ["/kv/put", '{"key":"Zm.v"}', 400, 3, "key must be base64."],
     ["/kv/put", '{"key":"/w=="}', 400, 3, "The key must be valid UTF-8."],
     [
       "/kv/put",
@@ -488,4 +490,13 @@ test("the etcd-compatible API is off by default", async () => {
   const { status } = await callEtcd(plain, "/kv/range", { key: "<a>" });
   await plain.stop();
   expect(status).toBe(404);
+});
+
+test("base64 may lack its padding, and may have the alphabet for URLs", async () => {
+  const own = await startEtcdApi();
+  onTestFinished(() => own.stop());
+  await callEtcd(own, "/kv/put", { key: "YWI_Yw", value: "-_8" });
+  expect((await callEtcd(own, "/kv/range", { key: "YWI/Yw==" })).body).toMatchObject({
+    kvs: [{ key: "YWI/Yw==", value: "+/8=" }],
+  });
 });

@@ -161,6 +161,16 @@ test("a watch that throws is closed, and the error is logged", async () => {
   );
 });
 
+test("a watch of a range with an empty key starts at the first key", async () => {
+  const own = await startEtcdApi();
+  onTestFinished(() => own.stop());
+  const messages = listenEtcd(own, "/watch", { create_request: { key: "", range_end: "AA==" } });
+  expect((await messages.next()).value).toMatchObject({ result: { created: true } });
+  await callEtcd(own, "/kv/put", { key: "<a>" });
+  expect((await messages.next()).value).toMatchObject(result('{"events":[{"kv":{"key":"<a>"}}]}'));
+  await messages.return();
+});
+
 test("an invalid watch request is rejected", async () => {
   expect(await callEtcd(api, "/watch", {})).toMatchObject({ status: 400, body: { code: 3 } });
   expect(await callEtcd(api, "/watch", { create_request: {} })).toMatchObject({

@@ -32,9 +32,11 @@ export class Side {
   }
 
   /** Replaces what is specific to this server with what must be equal on both. */
-  normalized(message: unknown): unknown {
+  normalized(message): unknown {
     return JSON.parse(JSON.stringify(message), (name, value) => {
       if (["cluster_id", "member_id", "raft_term", "detail"].includes(name)) return undefined;
+      // From 3.6 on, an error has its text only in `message`.
+      if (name === "error" && value === message.body?.message) return undefined;
       if (/^(|create_|mod_|compact_)revision$|^rev$/.test(name))
         return `epoch ${this.revisions.findLastIndex((revision) => revision <= Number(value))}`;
       if ((name === "ID" || name === "lease") && this.leases.includes(value))

@@ -23,7 +23,7 @@ export async function expectSameAsEtcd(requests: number): Promise<void> {
     ).json();
     return {
       status: health.status,
-      health: await health.json(),
+      health: (await health.json()).health,
       hasRevision: Number(empty.header.revision) > 0,
     };
   };

@@ -21,9 +21,9 @@ const farRevision = 1_000_000_000;
 /** If several of these errors apply to one request, the two servers may report different ones. */
 function anyStateError(response) {
   const isStateError = /^etcdserver: .*(not found|future revision)$/.test(
-    response.body.error ?? "",
+    response.body.message ?? "",
   );
-  return isStateError && response.body.message === response.body.error ? "a state error" : response;
+  return isStateError ? "a state error" : response;
 }
 
 type Request = (side: Side) => object;
@@ -287,6 +287,7 @@ export class Steps {
       { key },
       { key, range_end: "AA==" },
       { key: "AA==", range_end: base64("c") },
+      { key: "", range_end: "AA==" },
     ]);
     const filters = this.#maybe(0.3, [this.#one(["NOPUT", "NODELETE"])]);
     const fields = {
@@ -391,7 +392,8 @@ export class Steps {
       ["/kv/range", "[]"],
       ["/kv/range", ""],
       ["/kv/range", "null"],
-      ["/kv/range", { key: "YQ" }],
+      // No version takes this length. Whether padding is required depends on the version.
+      ["/kv/range", { key: "Y" }],
       ["/kv/range", { key: 5 }],
       ["/kv/range", { key, limit: "x" }],
       ["/kv/range", { key, limit: 1.5 }],
@@ -418,10 +420,12 @@ export class Steps {
     ]);
     const documented = (response) => {
       const { error, message, code } = response.body;
-      if (error !== message) return response;
+      if (message === undefined || error !== undefined) return response;
       // etcd 3.4 gives code 9 the status 412, and its lock service turns every error into code 2.
-      if (code === 9 || path.startsWith("/lock/")) return error;
-      return code === 3 && !error.startsWith("etcdserver") ? "malformed" : response;
+      if (code === 9 || path.startsWith("/lock/")) return message;
+      // Older parsers take `null` for an empty request.
+      const isParsed = message.startsWith("etcdserver") && request !== "null";
+      return code === 3 && !isParsed ? "malformed" : response;
     };
     await this.#pair.send(path, () => request, {
       label: `${path} ${JSON.stringify(request).slice(0, 60)}`,
