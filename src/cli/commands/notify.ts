@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError } from "commander";
-import { interruptSignal, onCluster, withClusterFlags } from "../cluster/session.ts";
+import { addConnectionFlags } from "../cluster/connection-flags.ts";
+import { interruptSignal, onCluster } from "../cluster/session.ts";
 import { runNotifier } from "../notify/notifier.ts";
 import { readWebhook, unusedProxyWarning } from "../notify/webhook.ts";
 import { timeOption } from "../terminal/flag-values.ts";
@@ -17,7 +18,7 @@ type Flags = {
 const prefixesMax = 50;
 
 export function defineNotify(command: Command): void {
-  withClusterFlags(command)
+  addConnectionFlags(command)
     .description(
       "post changes, change requests and rollouts to KEYHOLD_WEBHOOK_URL until stopped, signed with KEYHOLD_WEBHOOK_SECRET",
     )
@@ -32,6 +33,10 @@ export function defineNotify(command: Command): void {
         "TTL of the sender's lock: a standby takes over this long after a crash",
         "10s",
       ),
+    )
+    // Standard Webhooks advises 15 to 30 s. A slower receiver gets the same message for ever.
+    .addOption(
+      timeOption("--timeout <time>", "timeout of a request to the webhook or the cluster", "30s"),
     )
     .addHelpText(
       "after",

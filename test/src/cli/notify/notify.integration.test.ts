@@ -60,6 +60,14 @@ test("when the sender is killed during a request, the standby repeats it and con
   expect(first.stderr + second.stderr).not.toMatch(/t0ken|whsec/);
 });
 
+test("by default, a receiver that needs 15 s gets each message once", async () => {
+  const receiver = await startReceiver();
+  await start(["slow", "", "--ttl", "2m"], { KEYHOLD_WEBHOOK_URL: receiver.url }, "Sending");
+  receiver.responses.push((response) => setTimeout(() => response.end(), 15_000));
+  for (const key of ["a", "b"]) await must(client.config.put(key, 1));
+  expect(summaries(await receiver.received(2))).toEqual(["config.changed a", "config.changed b"]);
+});
+
 test("a Slack message needs no secret, and the URL can come from a file", async () => {
   const receiver = await startReceiver();
   const file = join(directory, "url");
