@@ -40,9 +40,9 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
   server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const ignore = (): void => undefined;
     socket.on("error", ignore);
-    const problem = checkHead(request) ?? checkHandshake(request, options);
+    const problem = checkHead(request) ?? checkHandshake(request, socket, options);
     if (problem !== null) {
-      readThrottle.discard(socket);
+      readThrottle.discard(request.socket);
       context.responder.sendRaw(socket, problemReply(problem), request);
       return;
     }
@@ -59,6 +59,7 @@ export function acceptUpgrades(server: Server, options: UpgradeOptions): void {
 
 function checkHandshake(
   request: IncomingMessage,
+  socket: Duplex,
   { context, gateway, excess }: UpgradeOptions,
 ): Problem | null {
   const url = request.url ?? "";
@@ -70,6 +71,8 @@ function checkHandshake(
     /^[+/0-9A-Za-z]{22}==$/.test(headers["sec-websocket-key"] ?? "");
   if (!isWebsocket)
     return invalidRequest("This path accepts only WebSocket connections (RFC 6455, version 13).");
+  // While a body is due, Node.js passes a wrapper, but the limits work on the request's own socket.
+  if (socket !== request.socket) return invalidRequest("A WebSocket handshake must have no body.");
   // Repeated parameters are ambiguous.
   const isUnambiguous = query.getAll("transport").length === 1 && query.getAll("EIO").length === 1;
   if (

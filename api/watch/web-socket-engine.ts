@@ -29,6 +29,8 @@ export function inputOf(connection: Duplex): WebSocketInput | undefined {
 
 export class WebSocketInput {
   readonly frames = new FrameBoundaries();
+  /** Engine.IO must see a packet that comes while it awaits a pong, because it then waits longer. */
+  isPongDue = false;
   /** Gets the Socket.IO packet of a frame that is offered to `take`. It may decline it. */
   onPacket: ((packet: string) => boolean) | undefined;
   readonly #webSocket: WebSocket;
@@ -37,7 +39,9 @@ export class WebSocketInput {
   constructor(webSocket: WebSocket, connection: Duplex) {
     this.#webSocket = webSocket;
     this.#connection = connection;
-    connection.prependListener("data", (chunk: Buffer) => this.frames.follow(chunk));
+    connection.prependListener("data", (chunk: Buffer) => {
+      if (webSocket.readyState === webSocket.OPEN) this.frames.follow(chunk);
+    });
   }
 
   /** Reading is paused through `ws`, because it resumes the TCP socket by itself. */
@@ -46,15 +50,12 @@ export class WebSocketInput {
     else this.#webSocket.pause();
   }
 
-  /**
-   * Handles a chunk that is exactly one small message, as most are, without the stream, `ws` and
-   * Engine.IO. If it returns false, the chunk must go to the stream.
-   */
+  /** Handles a chunk that is exactly one small message. Any other must go to the stream. */
   readonly take = (chunk: Buffer): boolean => {
     const { readableLength, writableLength } = this.#connection;
     // While output waits, backpressure counts the stream's input.
     if (readableLength + writableLength > 0 || !this.frames.isBetweenMessages) return false;
-    if (this.#webSocket.readyState !== this.#webSocket.OPEN) return false;
+    if (this.isPongDue || this.#webSocket.readyState !== this.#webSocket.OPEN) return false;
     const length = unmaskAsciiFrame(chunk, unmasked);
     // `4` is an Engine.IO message.
     if (length === 0 || unmasked[0] !== 0x34) return false;

@@ -1,10 +1,12 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { Duplex } from "node:stream";
+import { setTimeout } from "node:timers/promises";
 import * as fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { inputOf, WebSocketEngine } from "../../../api/watch/web-socket-engine.ts";
 import { startApi } from "../../kit/api/harness.ts";
+import { until } from "../../kit/until.ts";
 
 const [text, binary, ping, final] = [1, 2, 9, 0x80];
 
@@ -122,17 +124,62 @@ test("follows a frame whose length has eight bytes", async () => {
   expect([received.map(({ length }) => length), taken]).toEqual([[65_537, 2], ["a"]]);
 });
 
-test("the bytes of an incomplete message count toward the backlog", async () => {
-  const api = await startApi({ watch: { unauthenticatedMsMax: 60_000 } });
+test("counts nothing that ws discards after it has rejected a message", async () => {
+  const { read, input, webSocket } = await openSocket();
+  const rejected = once(webSocket, "error");
+  read(Buffer.from([final | text, 0xff, 0, 0, 0, 1, 0, 0, 0, 0]));
+  await rejected;
+  read(Buffer.alloc(10_000));
+  expect(input.frames.unfinishedBytes).toBe(0);
+  webSocket.terminate();
+});
+
+/** Sends a handshake to a node. `text` has all that the node has sent so far. */
+async function handshake(watch: object, header = "") {
+  const api = await startApi({ watch: { unauthenticatedMsMax: 60_000, ...watch } });
   const socket = connect(api.api.port, "127.0.0.1").on("error", () => undefined);
   onTestFinished(() => {
     socket.destroy();
     return api.stop();
   });
+  const peer = { api, socket, text: "" };
+  socket.on("data", (chunk) => {
+    peer.text += chunk.toString("latin1");
+  });
   socket.write(
-    `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\nHost: 127.0.0.1:${api.api.port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n`,
+    `GET /v1/socket.io/?EIO=4&transport=websocket HTTP/1.1\r\nHost: 127.0.0.1:${api.api.port}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n${header}\r\n`,
   );
   await once(socket, "data");
+  return peer;
+}
+
+test.each([
+  ["Content-Length: 5", 400],
+  ["Transfer-Encoding: chunked", 400],
+  ["Content-Length: 0", 101],
+])("a handshake with %s gets status %i", async (header, status) => {
+  const { text, socket } = await handshake({}, `${header}\r\n`);
+  expect(text).toMatch(`HTTP/1.1 ${status} `);
+  if (status === 400) await until(() => socket.destroyed);
+});
+
+test("a message that comes while a pong is due restarts the wait for that", async () => {
+  const peer = await handshake({ pingIntervalMs: 100, pingTimeoutMs: 5_000 });
+  peer.socket.write(frame(final | text, "40/watch,"));
+  const pings = () => peer.text.split("\x81\x012").length - 1;
+  await until(() => peer.text.includes("hello") && pings() === 1);
+  peer.socket.write(frame(final | text, "3"));
+  await until(() => pings() === 2);
+  await setTimeout(500);
+  const sentAtMs = performance.now();
+  peer.socket.write(frame(final | text, '42/watch,["ping",{}]'));
+  await once(peer.socket, "data");
+  // Only the close frame follows. Timers count from the start of their event-loop iteration.
+  expect(performance.now() - sentAtMs).toBeGreaterThan(4_750);
+});
+
+test("the bytes of an incomplete message count toward the backlog", async () => {
+  const { api, socket } = await handshake({});
   // A whole fragment of 100 bytes, and 20 of the next one's 100. Each has a mask of 4.
   const fragment = (opcode: number, sent: number) =>
     Buffer.from([opcode, 0x80 | 100, 0, 0, 0, 0, ...Buffer.alloc(sent, "x")]);
