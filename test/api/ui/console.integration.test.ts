@@ -371,22 +371,19 @@ describe.skipIf(!hasBrowser)("the console", () => {
   test("shows a conflict in the next transaction while policies wait for their keys", async () => {
     const keys = numbered("late/", 64);
     const policies = Object.keys(keys).map((key) => [`_policies/${key}`, { keysMax: 5 }]);
-    let isReadAgain = false;
-    const page = await previewImport({ ...Object.fromEntries(policies), ...keys }, (opened) => {
-      opened.on("response", (response) => {
-        isReadAgain ||=
-          response.url().endsWith("/v1/batch") &&
-          response.request().postData().includes("late/163");
-      });
-      // The policies of other tests would leave no room for these.
-      return opened.route("**/v1/policies*", (route) =>
+    // The policies of other tests would leave no room for these.
+    const page = await previewImport({ ...Object.fromEntries(policies), ...keys }, (opened) =>
+      opened.route("**/v1/policies*", (route) =>
         route.fulfill({ json: { items: [], sensitivePrefixes: [], protectedPrefixes: [] } }),
-      );
-    });
+      ),
+    );
     await page.getByText("Save 128 changes?").waitFor();
     // The dialog reads its keys again when it opens, and a conflict found then would disable Save.
-    await expect.poll(() => isReadAgain).toBe(true);
-    await site.put("late/163", "0");
+    await page.route(
+      /\/v1\/txn/,
+      (route) => site.put("late/163", "0").then(() => route.continue()),
+      { times: 1 },
+    );
     await confirm(page, "Save");
     await page.getByRole("region", { name: "Conflict on late/163" }).waitFor();
   });
