@@ -70,7 +70,7 @@ fix: $(installed) ## Format the code and apply automatic lint fixes
 test-full: build-programs ## Run the quick tests at their full size, and the slow ones
 	@SIZE=full $(vitest) $(quick) --project slow
 	@SIZE=full MSGPACKR_NATIVE_ACCELERATION_DISABLED=true $(vitest) $(quick) \
-	  test/src/codec/ test/src/storage/{message-pack,records,rows,snapshot,lmdb-storage}.
+	  test/src/core/codec/ test/src/node/storage/{message-pack,records,rows,snapshot,lmdb-storage}.
 
 test-integration: build ## Test real processes and other programs (make packages)
 	@$(vitest) --project integration
@@ -123,7 +123,7 @@ document: $(installed)
 
 types: document
 	@$(tsc) --noEmit --incremental false -p .
-	@$(tsc) -p api/ui
+	@$(tsc) -p src/tools/console
 
 contract: document
 	@node openapi/generate.ts --check
@@ -179,7 +179,7 @@ chaos: build-tools ## Inject faults into real nodes (as root; MINUTES=, SEED=)
 	@exec node dist/test/chaos/main.js --minutes $(MINUTES) $(if $(filter file,$(origin SEED)),,--seed $(SEED))
 
 access: $(installed) ## Check authorization with random roles (PAIRS=, SEED=)
-	@node test/src/machine/access/main.ts $(PAIRS) $(SEED)
+	@node test/src/core/machine/access/main.ts $(PAIRS) $(SEED)
 
 fuzz: document ## Fuzz the peer protocol (FRAMES=, MINUTES=, SEED=)
 	@node test/chaos/fuzz/main.ts $(FRAMES) $(MINUTES) $(SEED)

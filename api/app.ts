@@ -1,8 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import express, { type Express } from "express";
-import type { Logger } from "../src/base/logger.ts";
-import type { KeyholdService } from "../src/service/service.ts";
-import { readinessOf } from "../src/service/service.ts";
+import type { Logger } from "../src/core/base/logger.ts";
+import type { KeyholdService } from "../src/core/service/service.ts";
+import { readinessOf } from "../src/core/service/service.ts";
 import type { Authentication } from "./auth/authenticate.ts";
 import { JwtConnections } from "./auth/jwt-connections.ts";
 import { createCallServer } from "./calls/socket-calls.ts";

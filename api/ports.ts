@@ -2,9 +2,9 @@
 // each implement all of it.
 
 import type { BackupStatus } from "../openapi/generated/types.ts";
-import type { Result } from "../src/base/result.ts";
-import type { Scheduler } from "../src/flow/scheduler.ts";
-import type { Proof, ServiceError } from "../src/service/service.ts";
+import type { Result } from "../src/core/base/result.ts";
+import type { Scheduler } from "../src/core/flow/scheduler.ts";
+import type { Proof, ServiceError } from "../src/core/service/service.ts";
 
 export type BackupPort = {
   /** Undefined if no backups are scheduled. */

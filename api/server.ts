@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { ReadThrottle } from "../src/flow/net/read-throttle.ts";
+import { ReadThrottle } from "../src/node/net/read-throttle.ts";
 import { type App, type AppOptions, createApp, watchShareOfDeadline } from "./app.ts";
 import type { Problem } from "./contract/problem.ts";
 import { handleConnectionErrors, unknownExpectation } from "./http/connection-errors.ts";

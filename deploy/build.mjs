@@ -94,24 +94,24 @@ const parts = {
     },
   },
   ui: {
-    inputs: ["api/ui", "src/base", "src/isomorphic", "src/machine"],
+    inputs: ["src/core", "src/node", "src/tools/console", "src/tools/shared"],
     outputs: ["dist/ui"],
     async build() {
-      await node("api/ui/build.ts dist/ui");
+      await node("src/tools/console/build.ts dist/ui");
       compressPages("dist/ui");
     },
   },
   references: {
     inputs: [
-      "api/ui/references",
-      "api/ui/icon.svg",
-      "api/ui/session.ts",
+      "src/tools/console/references",
+      "src/tools/console/icon.svg",
+      "src/tools/console/session.ts",
       "openapi/README.md",
       "src/server/test-cluster.ts",
     ],
     outputs: ["dist/references"],
     async build() {
-      await node("api/ui/references/build.ts dist/references");
+      await node("src/tools/console/references/build.ts dist/references");
       compressPages("dist/references");
     },
   },

@@ -12,7 +12,7 @@ const directory = "dist/bin";
  * Subcommands that scripts call in loops. They share `main.js` with the SDK, because each further
  * file would add to their run time.
  */
-const eagerCommands = /\/src\/cli\/commands\/(keys|lock|status)\.js$/;
+const eagerCommands = /\/src\/tools\/cli\/commands\/(keys|lock|status)\.js$/;
 
 /**
  * Importing a built-in module evaluates all its exports. For `node:http` that loads the client
@@ -113,13 +113,13 @@ await build({
   format: "esm",
   // It tells the user of an old Node.js to upgrade. This is the first version with top-level await.
   target: "node14.8",
-  entryPoints: ["dist/src/cli/keyhold.js"],
+  entryPoints: ["dist/src/tools/cli/keyhold.js"],
   external: ["./main.js"],
   outdir: directory,
 });
 const first = await build({
   ...settings,
-  entryPoints: ["dist/src/cli/main.js"],
+  entryPoints: ["dist/src/tools/cli/main.js"],
   outdir: directory,
   plugins: [leaveForLater, modulesOfNode, withoutCron],
 });

@@ -59,7 +59,7 @@ export default defineConfig({
       exclude: [
         "test/{api,openapi,src}/**",
         "**/dist/**",
-        "api/ui/**",
+        "src/tools/console/**",
         "openapi/{examples,generated}/**",
       ],
       reporter: ["html", "json", "text-summary"],

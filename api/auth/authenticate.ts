@@ -1,11 +1,11 @@
 import type { IncomingMessage } from "node:http";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { anyone, type Caller, type KeyholdService } from "../../src/core/service/service.ts";
 import {
   callerClientOf,
   callerNodeOf,
   identityMismatch,
-} from "../../src/security/tls/certificate-names.ts";
-import { anyone, type Caller, type KeyholdService } from "../../src/service/service.ts";
+} from "../../src/node/security/tls/certificate-names.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { ApiPorts } from "../ports.ts";
 import type { JwtConnections } from "./jwt-connections.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import type { Logger } from "../../src/base/logger.ts";
-import { LogThrottle } from "../../src/flow/log-throttle.ts";
+import type { Logger } from "../../src/core/base/logger.ts";
+import { LogThrottle } from "../../src/core/flow/log-throttle.ts";
 import type { Problem } from "../contract/problem.ts";
 import type { ApiPorts, JwtProof, VerifyJwt } from "../ports.ts";
 

@@ -1,6 +1,6 @@
 // Parses a `calls` message. Its calls are validated one by one, so that a malformed one does not
 // fail the others.
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import { type Contract, hasLoneSurrogate, type Schemas } from "../contract/contract.ts";
 import {
   emptyDeeperThan,

@@ -1,4 +1,4 @@
-import type { Release, Semaphore } from "../../src/flow/limits.ts";
+import type { Release, Semaphore } from "../../src/core/flow/limits.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { Outbox } from "./outbox.ts";
 

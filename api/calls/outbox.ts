@@ -1,4 +1,4 @@
-import type { KeyholdService } from "../../src/service/service.ts";
+import type { KeyholdService } from "../../src/core/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { CallSocket } from "../watch/context.ts";

@@ -1,4 +1,4 @@
-import type { Caller, Origin } from "../../src/service/service.ts";
+import type { Caller, Origin } from "../../src/core/service/service.ts";
 import { traceIdOf } from "../http/request-headers.ts";
 import type { CallSource } from "../http/responder.ts";
 import { isUrgent } from "../limits/admission.ts";

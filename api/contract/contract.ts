@@ -5,8 +5,8 @@ import type { IncomingMessage } from "node:http";
 import { Ajv2020, type ValidateFunction } from "ajv/dist/2020.js";
 import addFormatsModule from "ajv-formats";
 import type { components, operations } from "../../openapi/generated/types.ts";
-import { assert } from "../../src/base/assert.ts";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { assert } from "../../src/core/base/assert.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   firstError,
   type JsonSchema,

@@ -2,8 +2,8 @@
 // truncated or mistyped ones, and the fields are validated too, because any client can compute a
 // checksum.
 import { crc32 } from "node:zlib";
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { nameTextError, type Revision, toRevision } from "../../src/service/service.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { nameTextError, type Revision, toRevision } from "../../src/core/service/service.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 
 /**

@@ -2,7 +2,7 @@
 // machine limits bytes and requires well-formed Unicode, and a command that it would reject must
 // not reach the log. Each function fails with `invalid_request`.
 
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   commentBytesMax,
   commentTextError,
@@ -10,7 +10,7 @@ import {
   labelBytesMax,
   labelTextError,
   parseLeaseId,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { keyError } from "./key-path.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 

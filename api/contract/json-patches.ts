@@ -1,9 +1,9 @@
 // A JSON Patch that keeps every digit of a number, which libraries built on
 // `JSON.parse` do not.
 
-import { exactJson, jsonAsWritten } from "../../src/base/exact-json.ts";
-import { isObject, isSame } from "../../src/base/merge-patch.ts";
-import { own } from "../../src/base/objects.ts";
+import { exactJson, jsonAsWritten } from "../../src/core/base/exact-json.ts";
+import { isObject, isSame } from "../../src/core/base/merge-patch.ts";
+import { own } from "../../src/core/base/objects.ts";
 import type { Schemas } from "./contract.ts";
 import { isDeeperThan, jsonDepthMax } from "./json-text.ts";
 import { spelledBytesMax } from "./number-spelling.ts";

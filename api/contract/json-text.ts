@@ -1,8 +1,8 @@
 // Parses JSON bodies without rounding their numbers. It rejects input that would cause failures
 // later: invalid UTF-8, deep nesting, and unpaired surrogates, which UTF-8 cannot encode and which
 // make strict parsers reject a whole response.
-import { isWithin, jsonAsWritten, parseWithin } from "../../src/base/exact-json.ts";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { isWithin, jsonAsWritten, parseWithin } from "../../src/core/base/exact-json.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import { checkEncoding, checkJsonSyntax } from "./json-syntax.ts";
 import { invalidRequest, type Problem } from "./problem.ts";
 

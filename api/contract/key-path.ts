@@ -3,9 +3,9 @@
 // `..` segments are rejected, because a proxy or client would resolve them to other keys.
 
 import { actionsByRoot } from "../../openapi/generated/operations.ts";
-import { unreachable } from "../../src/base/assert.ts";
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { nameBytesMax, nameTextError, type TextError } from "../../src/service/service.ts";
+import { unreachable } from "../../src/core/base/assert.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { nameBytesMax, nameTextError, type TextError } from "../../src/core/service/service.ts";
 
 const roots = Object.entries(actionsByRoot);
 

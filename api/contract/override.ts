@@ -1,7 +1,7 @@
 // The header `Keyhold-Override`, which holds the reason for an emergency override.
 
 import { isUtf8 } from "node:buffer";
-import { isOverrideReason, overrideReasonBytesMax } from "../../src/service/service.ts";
+import { isOverrideReason, overrideReasonBytesMax } from "../../src/core/service/service.ts";
 import { invalidRequest } from "./problem.ts";
 
 export type OverrideHeader = { readonly "Keyhold-Override"?: string };

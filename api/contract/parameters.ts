@@ -3,8 +3,8 @@
 // parameters are rejected, because ignoring them would hide a mistake.
 import type { IncomingMessage } from "node:http";
 import type { ValidateFunction } from "ajv/dist/2020.js";
-import { assert, unreachable } from "../../src/base/assert.ts";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { assert, unreachable } from "../../src/core/base/assert.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import { keyError } from "./key-path.ts";
 
 /** JSON Schema 2020-12. */

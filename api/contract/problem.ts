@@ -2,8 +2,8 @@
 // code its status and title. The tables and functions here choose the code and describe the
 // occurrence.
 import { problems } from "../../openapi/generated/problems.ts";
-import { unreachable } from "../../src/base/assert.ts";
-import { tickText } from "../../src/base/tick-text.ts";
+import { unreachable } from "../../src/core/base/assert.ts";
+import { tickText } from "../../src/core/base/tick-text.ts";
 import type {
   AboutJob,
   LeadershipTransferResult,
@@ -11,9 +11,9 @@ import type {
   MembershipResult,
   SchemaViolation,
   ServiceError,
-} from "../../src/service/service.ts";
-import { notRaisedText, policyRoot } from "../../src/service/service.ts";
-import { lockHolderShape } from "../../src/wire/shapes.ts";
+} from "../../src/core/service/service.ts";
+import { notRaisedText, policyRoot } from "../../src/core/service/service.ts";
+import { lockHolderShape } from "../../src/core/wire/shapes.ts";
 import type { ValidationError } from "./parameters.ts";
 import type { Reply } from "./reply.ts";
 import { runShape } from "./wire-format.ts";

@@ -1,5 +1,5 @@
-import type { Result } from "../../src/base/result.ts";
-import type { LeaseId } from "../../src/service/service.ts";
+import type { Result } from "../../src/core/base/result.ts";
+import type { LeaseId } from "../../src/core/service/service.ts";
 
 /** A finite body that is generated while it is sent. */
 export type BodyParts = {

@@ -1,8 +1,8 @@
 // Serializes records in the schemas of the OpenAPI spec. The bytes of a JSON value are embedded
 // unchanged, so that no number is rounded and no property is reordered.
 import { isUtf8 } from "node:buffer";
-import { at, unreachable } from "../../src/base/assert.ts";
-import type { DiskSpace } from "../../src/base/disk-space.ts";
+import { at, unreachable } from "../../src/core/base/assert.ts";
+import type { DiskSpace } from "../../src/core/base/disk-space.ts";
 import type {
   Change,
   ChangeBatch,
@@ -18,8 +18,8 @@ import type {
   RequestView,
   Rollout,
   RunView,
-} from "../../src/service/service.ts";
-import { isoTime } from "../../src/wire/shapes.ts";
+} from "../../src/core/service/service.ts";
+import { isoTime } from "../../src/core/wire/shapes.ts";
 import type { Schemas } from "./contract.ts";
 import { valueKindOf } from "./headers.ts";
 

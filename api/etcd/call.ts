@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Err, ok, type Result } from "../../src/base/result.ts";
+import { type Err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   type Caller,
   type ConfigEntry,
@@ -8,7 +8,7 @@ import {
   thisNode,
   toRevision,
   type WriteOptions,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import type { AuthContext } from "../auth/authenticate.ts";
 import { type CallError, serviceProblem } from "../contract/problem.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../http/context.ts";

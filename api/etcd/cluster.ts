@@ -1,4 +1,4 @@
-import { ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import { authenticateCaller } from "../auth/authenticate.ts";
 import { type Call, headerOf, idOf, rejectWithServiceError } from "./call.ts";
 import { type EtcdError, reject } from "./errors.ts";

@@ -1,6 +1,6 @@
 // The comparisons of an etcd transaction.
-import { ok, type Result } from "../../src/base/result.ts";
-import type { ConfigRecord } from "../../src/service/service.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
+import type { ConfigRecord } from "../../src/core/service/service.ts";
 import { type EtcdError, reject } from "./errors.ts";
 import { nameOf, numberOf } from "./keys.ts";
 import { bytes, integer, message, oneOf, type Read } from "./proto-json.ts";

@@ -1,6 +1,6 @@
 // etcd's election service. An election is a lock, its leader is the holder, and the leader's value
 // is the owner of the hold.
-import { type Err, ok, type Result } from "../../src/base/result.ts";
+import { type Err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   type Change,
   type LockHold,
@@ -8,7 +8,7 @@ import {
   labelTextError,
   type Revision,
   type Watch,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { openAt } from "../watch/watch-opening.ts";
 import { type Call, headerOf, readOptions, rejectWithServiceError, writeOptions } from "./call.ts";
 import { type EtcdError, reject } from "./errors.ts";

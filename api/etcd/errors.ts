@@ -1,5 +1,5 @@
 import { problems } from "../../openapi/generated/problems.ts";
-import { type Err, err } from "../../src/base/result.ts";
+import { type Err, err } from "../../src/core/base/result.ts";
 import type { Problem, ProblemCode } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
 

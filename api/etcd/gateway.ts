@@ -1,5 +1,5 @@
 // The calls of etcd's JSON gateway: the message that each one reads, and the function that runs it.
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import { tooManyOpen } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
 import { type Call, leaveRevisionZero } from "./call.ts";

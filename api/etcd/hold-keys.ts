@@ -1,6 +1,6 @@
 // etcd clients identify a hold by a key, so each hold gets a virtual key, `name/lease/fence`, that
 // is not stored.
-import { ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import {
   type ConfigRecord,
   type Fence,
@@ -9,7 +9,7 @@ import {
   thisNode,
   toFence,
   toRevision,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { keyError } from "../contract/key-path.ts";
 import { type Call, readOptions, rejectWithServiceError } from "./call.ts";
 import { type EtcdError, reject } from "./errors.ts";

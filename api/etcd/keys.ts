@@ -1,13 +1,13 @@
 // etcd's keys and values are arbitrary bytes. A Keyhold key is valid UTF-8, and a value has a
 // content type.
 import { isUtf8 } from "node:buffer";
-import { ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import {
   type ConfigEntry,
   type LeaseId,
   nameBytesMax,
   parseLeaseId,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { checkParsable } from "../contract/json-text.ts";
 import { keyError } from "../contract/key-path.ts";
 import { type EtcdError, reject } from "./errors.ts";

@@ -1,5 +1,5 @@
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { conditionsMax, transactionWritesMax } from "../../src/service/service.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { conditionsMax, transactionWritesMax } from "../../src/core/service/service.ts";
 import { type Call, currentRevision, headerOf, rejectWithServiceError } from "./call.ts";
 import { compareRequest, comparisonOf } from "./comparisons.ts";
 import type { EtcdError } from "./errors.ts";

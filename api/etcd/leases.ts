@@ -1,13 +1,13 @@
 // etcd's lease service. A lease id is the revision that granted it, and TTLs are whole seconds.
 
-import { ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import {
   type LeaseId,
   leaseTtlMsMax,
   parseLeaseId,
   type Revision,
   thisNode,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { originOf } from "../http/request-headers.ts";
 import { executeForHolder } from "../operations/holder-writes.ts";
 import {

@@ -1,6 +1,6 @@
 // etcd's lock service. Its elections wait for a lock with the same `acquire`.
-import { ok, type Result } from "../../src/base/result.ts";
-import { type LeaseId, waitMsMax } from "../../src/service/service.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
+import { type LeaseId, waitMsMax } from "../../src/core/service/service.ts";
 import type { Problem } from "../contract/problem.ts";
 import { fail, signalOf } from "../operations/handler.ts";
 import { executeForHolder } from "../operations/holder-writes.ts";

@@ -1,5 +1,5 @@
-import { ok, type Result } from "../../src/base/result.ts";
-import type { ConfigRecord, Write } from "../../src/service/service.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
+import type { ConfigRecord, Write } from "../../src/core/service/service.ts";
 import { type EtcdError, reject } from "./errors.ts";
 import { contentTypeOf, keyBytes, leaseOf, nameOf } from "./keys.ts";
 import { bytes, flag, id, message, optional, type Read } from "./proto-json.ts";

@@ -1,7 +1,7 @@
 // The JSON mapping of protobuf, as in etcd's gateway. Bytes are base64, 64-bit integers are
 // strings, enums are names or numbers, and fields with default values are omitted.
-import { ExactNumber } from "../../src/base/exact-json.ts";
-import { type Err, ok, type Result } from "../../src/base/result.ts";
+import { ExactNumber } from "../../src/core/base/exact-json.ts";
+import { type Err, ok, type Result } from "../../src/core/base/result.ts";
 import { type EtcdError, reject } from "./errors.ts";
 
 /**

@@ -1,10 +1,10 @@
-import { ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import {
   type ConfigEntry,
   type ConfigRecord,
   type Revision,
   toRevision,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import {
   type Call,
   currentRevision,

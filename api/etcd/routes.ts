@@ -1,8 +1,8 @@
 // The etcd-compatible API: etcd's JSON gateway under `/v3`. Each request is translated to service
 // calls with the caller's permissions.
 import type { Express, Request, Response } from "express";
-import { ok, type Result } from "../../src/base/result.ts";
-import type { ReadinessCheck } from "../../src/service/service.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
+import type { ReadinessCheck } from "../../src/core/service/service.ts";
 import { parseJson } from "../contract/json-text.ts";
 import { serviceProblem } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";

@@ -1,6 +1,6 @@
 // The checks of an etcd transaction that do not depend on the stored data.
-import type { Err } from "../../src/base/result.ts";
-import { conditionsMax } from "../../src/service/service.ts";
+import type { Err } from "../../src/core/base/result.ts";
+import { conditionsMax } from "../../src/core/service/service.ts";
 import { type Call, readOptions, rejectWithServiceError } from "./call.ts";
 import type { Comparison } from "./comparisons.ts";
 import { type EtcdError, reject } from "./errors.ts";

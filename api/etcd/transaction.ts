@@ -1,7 +1,7 @@
 // Runs etcd transactions optimistically. It reads the keys that the transaction depends on, chooses
 // the branch here, and writes with one command that requires those keys to be unchanged. On a
 // conflict it starts again.
-import { type Err, ok, type Result } from "../../src/base/result.ts";
+import { type Err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   blindPutError,
   type Condition,
@@ -10,7 +10,7 @@ import {
   type Guard,
   type Revision,
   type Write,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { narrowKeysMax } from "../limits/work-queues.ts";
 import {
   before,

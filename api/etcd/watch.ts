@@ -1,5 +1,5 @@
 // etcd's watch service. Each request creates one watch, which lasts until the client disconnects.
-import { ok, type Result } from "../../src/base/result.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import {
   type ChangeBatch,
   type QueryError,
@@ -7,7 +7,7 @@ import {
   toRevision,
   type Watch,
   type WatchTarget,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import {
   before,
   type Call,

@@ -1,9 +1,9 @@
 // The checks between the router and a handler. REST and the etcd API share them, and describe their
 // differences in an `Endpoint`.
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { smallRequestBytesMax } from "../../src/flow/net/read-throttle.ts";
-import { anyone, type Caller } from "../../src/service/service.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { anyone, type Caller } from "../../src/core/service/service.ts";
+import { smallRequestBytesMax } from "../../src/node/net/read-throttle.ts";
 import { type AuthContext, authenticateCaller } from "../auth/authenticate.ts";
 import { valueKindOf } from "../contract/headers.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";

@@ -3,7 +3,7 @@
 // the usual headers, metrics and log line.
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
-import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
+import type { ReadThrottle } from "../../src/node/net/read-throttle.ts";
 import {
   invalidRequest,
   methodNotAllowed,

@@ -1,8 +1,8 @@
 // The dependencies that several parts of the API share. Each module declares the ones that it uses
 // as an intersection of these types.
 
-import type { Logger } from "../../src/base/logger.ts";
-import type { KeyholdService } from "../../src/service/service.ts";
+import type { Logger } from "../../src/core/base/logger.ts";
+import type { KeyholdService } from "../../src/core/service/service.ts";
 import type { ApiLimits } from "../limits/defaults.ts";
 import type { Metrics } from "../metrics/registry.ts";
 import type { ApiPorts } from "../ports.ts";

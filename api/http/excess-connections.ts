@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
+import type { ReadThrottle } from "../../src/node/net/read-throttle.ts";
 import { type Problem, problemReply } from "../contract/problem.ts";
 import type { AppResponse } from "./native-classes.ts";
 import type { Responder } from "./responder.ts";

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { KeyholdService } from "../../src/service/service.ts";
+import type { KeyholdService } from "../../src/core/service/service.ts";
 import {
   invalidRequest,
   misdirectedRequest,

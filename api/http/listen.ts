@@ -1,12 +1,12 @@
 // Opens and closes the API port, and takes a connection from its accept through its TLS handshake.
 import type { Server } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { assert } from "../../src/base/assert.ts";
-import { LogThrottle } from "../../src/flow/log-throttle.ts";
-import type { Newcomers } from "../../src/flow/net/newcomers.ts";
-import { UnauthenticatedConnections } from "../../src/flow/net/unauthenticated-connections.ts";
-import type { Scheduler } from "../../src/flow/scheduler.ts";
-import { type TlsPortOptions, terminateTls } from "../../src/security/tls/tls-port.ts";
+import { assert } from "../../src/core/base/assert.ts";
+import { LogThrottle } from "../../src/core/flow/log-throttle.ts";
+import type { Scheduler } from "../../src/core/flow/scheduler.ts";
+import type { Newcomers } from "../../src/node/net/newcomers.ts";
+import { UnauthenticatedConnections } from "../../src/node/net/unauthenticated-connections.ts";
+import { type TlsPortOptions, terminateTls } from "../../src/node/security/tls/tls-port.ts";
 import { invalidRequest, problemReply } from "../contract/problem.ts";
 import type { ConnectionLimiter } from "../limits/connection-limiter.ts";
 import type { ApiPorts } from "../ports.ts";

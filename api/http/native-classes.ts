@@ -3,8 +3,8 @@
 // the right prototype from the start, that call is a no-op.
 import { IncomingMessage, ServerResponse } from "node:http";
 import type { Express } from "express";
-import { assert } from "../../src/base/assert.ts";
-import type { Caller, Revision } from "../../src/service/service.ts";
+import { assert } from "../../src/core/base/assert.ts";
+import type { Caller, Revision } from "../../src/core/service/service.ts";
 import type { ApiPorts } from "../ports.ts";
 
 export type AppRequest = IncomingMessage & {

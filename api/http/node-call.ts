@@ -2,9 +2,9 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
 import type { LookupFunction } from "node:net";
 import type { SecureContext } from "node:tls";
-import { err, ok } from "../../src/base/result.ts";
-import { afterEachHandshake } from "../../src/flow/net/handshakes.ts";
-import { guardResponse, responseHeadBytesMax } from "../../src/flow/net/response-guard.ts";
+import { err, ok } from "../../src/core/base/result.ts";
+import { afterEachHandshake } from "../../src/node/net/handshakes.ts";
+import { guardResponse, responseHeadBytesMax } from "../../src/node/net/response-guard.ts";
 import type { ApiPorts, CallNode } from "../ports.ts";
 
 /** Forwarded requests return at most the member list, which is short. */

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import { type Problem, serviceProblem, tooLarge } from "../contract/problem.ts";
 import type { BodyBudget, UnfinishedBody } from "../limits/body-budget.ts";
 

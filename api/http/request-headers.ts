@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { Origin } from "../../src/service/service.ts";
+import type { Origin } from "../../src/core/service/service.ts";
 
 /** Carries the id of the node that forwarded a request. */
 export const forwardedBy = "keyhold-forwarded-by";

@@ -1,9 +1,9 @@
 // The warnings about requests that fail, are slow, are denied or exceed the storage quota. All of
 // them are rate limited, so that no client can fill the disk.
 
-import type { Logger } from "../../src/base/logger.ts";
-import { LogThrottle } from "../../src/flow/log-throttle.ts";
-import type { Caller, NodeStatus, Origin } from "../../src/service/service.ts";
+import type { Logger } from "../../src/core/base/logger.ts";
+import { LogThrottle } from "../../src/core/flow/log-throttle.ts";
+import type { Caller, NodeStatus, Origin } from "../../src/core/service/service.ts";
 import type { Reply } from "../contract/reply.ts";
 
 export type AccessLogEntry = {

@@ -1,8 +1,8 @@
 import { type IncomingMessage, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Logger } from "../../src/base/logger.ts";
-import { callerUriOf } from "../../src/security/tls/certificate-names.ts";
-import type { Caller, KeyholdService, Position } from "../../src/service/service.ts";
+import type { Logger } from "../../src/core/base/logger.ts";
+import type { Caller, KeyholdService, Position } from "../../src/core/service/service.ts";
+import { callerUriOf } from "../../src/node/security/tls/certificate-names.ts";
 import type { Reply } from "../contract/reply.ts";
 import type { BodyWriter } from "../limits/body-writer.ts";
 import type { Metrics } from "../metrics/registry.ts";

@@ -5,9 +5,9 @@
  * The node has no tokens to check yet, so no response says more than `/readyz`.
  */
 import { createServer, type IncomingMessage } from "node:http";
-import type { Wait } from "../../src/base/waiting.ts";
-import { UnauthenticatedConnections } from "../../src/flow/net/unauthenticated-connections.ts";
-import { terminateTls } from "../../src/security/tls/tls-port.ts";
+import type { Wait } from "../../src/core/base/waiting.ts";
+import { UnauthenticatedConnections } from "../../src/node/net/unauthenticated-connections.ts";
+import { terminateTls } from "../../src/node/security/tls/tls-port.ts";
 import { noLeaderProblem, notReady, problemReply } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
 import { defaultApiLimits } from "../limits/defaults.ts";

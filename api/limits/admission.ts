@@ -1,5 +1,5 @@
 // Decides whether an operation runs, for REST, the etcd API, batches and sockets alike.
-import type { Caller, HolderCommand } from "../../src/service/service.ts";
+import type { Caller, HolderCommand } from "../../src/core/service/service.ts";
 import { type Problem, rateLimited } from "../contract/problem.ts";
 import type { FlowControl } from "./flow-control.ts";
 

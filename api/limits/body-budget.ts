@@ -1,4 +1,4 @@
-import { ByteBudget } from "../../src/flow/limits.ts";
+import { ByteBudget } from "../../src/core/flow/limits.ts";
 
 export type BodyLimits = {
   /** Memory for all incomplete bodies. */

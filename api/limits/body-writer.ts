@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
-import type { Logger } from "../../src/base/logger.ts";
-import { ByteBudget } from "../../src/flow/limits.ts";
+import type { Logger } from "../../src/core/base/logger.ts";
+import { ByteBudget } from "../../src/core/flow/limits.ts";
 import type { BodyParts, BodyStream } from "../contract/reply.ts";
 import type { ApiPorts } from "../ports.ts";
 

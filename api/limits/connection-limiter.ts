@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import { type Release, Semaphore } from "../../src/flow/limits.ts";
-import type { ServiceError } from "../../src/service/service.ts";
+import { type Release, Semaphore } from "../../src/core/flow/limits.ts";
+import type { ServiceError } from "../../src/core/service/service.ts";
 import type { ApiLimits } from "./defaults.ts";
 
 type Overloaded = Extract<ServiceError, { readonly kind: "overloaded" }>;

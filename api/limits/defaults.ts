@@ -1,6 +1,6 @@
-import type { ReadThrottleLimits } from "../../src/flow/net/read-throttle.ts";
-import type { UnauthenticatedLimits } from "../../src/flow/net/unauthenticated-connections.ts";
-import { renewalsMax } from "../../src/service/service.ts";
+import { renewalsMax } from "../../src/core/service/service.ts";
+import type { ReadThrottleLimits } from "../../src/node/net/read-throttle.ts";
+import type { UnauthenticatedLimits } from "../../src/node/net/unauthenticated-connections.ts";
 import type { BodyLimits } from "./body-budget.ts";
 import type { ResponseLimits } from "./body-writer.ts";
 import type { SheddingLimits } from "./load-shedding.ts";

@@ -1,8 +1,8 @@
-import type { Logger } from "../../src/base/logger.ts";
-import { ok, type Result } from "../../src/base/result.ts";
-import { type Release, Semaphore } from "../../src/flow/limits.ts";
-import { Newcomers } from "../../src/flow/net/newcomers.ts";
-import type { Caller, KeyholdService } from "../../src/service/service.ts";
+import type { Logger } from "../../src/core/base/logger.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
+import { type Release, Semaphore } from "../../src/core/flow/limits.ts";
+import type { Caller, KeyholdService } from "../../src/core/service/service.ts";
+import { Newcomers } from "../../src/node/net/newcomers.ts";
 import type { ConcurrencyLimit } from "../contract/problem.ts";
 import type { BodyStream } from "../contract/reply.ts";
 import type { ApiPorts } from "../ports.ts";

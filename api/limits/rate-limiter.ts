@@ -1,7 +1,7 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { TokenBucket } from "../../src/flow/limits.ts";
-import type { Caller } from "../../src/service/service.ts";
+import { TokenBucket } from "../../src/core/flow/limits.ts";
+import type { Caller } from "../../src/core/service/service.ts";
 import type { RateExceeded } from "../contract/problem.ts";
 
 /** Per principal and node. 0 means unlimited. */

@@ -1,4 +1,4 @@
-import type { WatchTarget } from "../../src/service/service.ts";
+import type { WatchTarget } from "../../src/core/service/service.ts";
 
 export type TargetSet = {
   /** Equal if and only if the targets are. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { type Release, Semaphore } from "../../src/flow/limits.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { type Release, Semaphore } from "../../src/core/flow/limits.ts";
 import { type Problem, serviceProblem } from "../contract/problem.ts";
 import type { ApiPorts } from "../ports.ts";
 import { isPatient } from "./request-timeout.ts";

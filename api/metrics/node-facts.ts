@@ -1,4 +1,4 @@
-import { notReadyReasons } from "../../src/service/service.ts";
+import { notReadyReasons } from "../../src/core/service/service.ts";
 import type { NodeFacts } from "../contract/wire-format.ts";
 import type { MetricSource } from "./registry.ts";
 

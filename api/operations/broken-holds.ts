@@ -1,12 +1,12 @@
 // Tells a holder who broke its lock, and why.
-import { err, type Result } from "../../src/base/result.ts";
+import { err, type Result } from "../../src/core/base/result.ts";
 import {
   type Break,
   type Caller,
   describeActor,
   type HoldName,
-} from "../../src/service/service.ts";
-import { isoTime } from "../../src/wire/shapes.ts";
+} from "../../src/core/service/service.ts";
+import { isoTime } from "../../src/core/wire/shapes.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { type CallError, type Problem, serviceProblem } from "../contract/problem.ts";
 import type { RouteContext } from "../http/context.ts";

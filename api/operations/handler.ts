@@ -2,8 +2,8 @@
 // results to responses.
 
 import type { ServerResponse } from "node:http";
-import { assert } from "../../src/base/assert.ts";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { assert } from "../../src/core/base/assert.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   type Caller,
   type CompoundCall,
@@ -14,7 +14,7 @@ import {
   toLogIndex,
   toRevision,
   type WriteOptions,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import type { OperationId, ReplyOf } from "../contract/contract.ts";
 import { encodeCursor } from "../contract/cursor.ts";
 import { type OverrideHeader, overrideOf } from "../contract/override.ts";

@@ -3,13 +3,13 @@
  * lock. Any other counts as an ordinary request, because otherwise every client with a token could
  * write to the log without limit.
  */
-import { err, type Result } from "../../src/base/result.ts";
+import { err, type Result } from "../../src/core/base/result.ts";
 import type {
   CommandResults,
   HolderCommand,
   ServiceError,
   WriteOptions,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import type { RateLimited } from "../contract/problem.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { FlowControl } from "../limits/flow-control.ts";

@@ -1,4 +1,4 @@
-import { type JobView, jobHealths, thisNode } from "../../src/service/service.ts";
+import { type JobView, jobHealths, thisNode } from "../../src/core/service/service.ts";
 import type { RouteContext } from "../http/context.ts";
 import type { Metrics, NameFilter } from "../metrics/registry.ts";
 import { timeLeft } from "./handler.ts";

@@ -2,7 +2,7 @@
 // request without short polls, a Socket.IO message, or an etcd call. If such a wait is cut short,
 // the client gets an error, and the waiter leaves the queue, so that the lock does not go to a
 // client that no longer expects it.
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   type CommandBody,
   type LeaseId,
@@ -12,7 +12,7 @@ import {
   type Ticket,
   thisNode,
   type WriteOptions,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { type Problem, serviceProblem, tooManyOpen } from "../contract/problem.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../http/context.ts";
 import type { FlowControl } from "../limits/flow-control.ts";

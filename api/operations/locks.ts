@@ -1,6 +1,6 @@
 // The lock operations that REST routes, batches and Socket.IO messages share.
-import { assert, at } from "../../src/base/assert.ts";
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { assert, at } from "../../src/core/base/assert.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   type CommandResults,
   type HoldTerms,
@@ -10,8 +10,8 @@ import {
   toFence,
   toTicket,
   type WriteOptions,
-} from "../../src/service/service.ts";
-import { remaining } from "../../src/wire/shapes.ts";
+} from "../../src/core/service/service.ts";
+import { remaining } from "../../src/core/wire/shapes.ts";
 import type { BodyOf } from "../contract/contract.ts";
 import { keyOf, leaseIdOf, ownerOf, parseItems } from "../contract/fields.ts";
 import { invalidRequest, type Problem, tooManyOpen } from "../contract/problem.ts";

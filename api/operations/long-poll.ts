@@ -1,6 +1,6 @@
 // How a REST request wants to wait, for a lock or at a barrier. Status 202 counts as success in
 // `curl -f` and in generated clients, so it is sent only to a client that asks for short polls.
-import { err, ok, type Result } from "../../src/base/result.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
 import type { ApiLimits } from "../limits/defaults.ts";
 import { defaulted } from "./handler.ts";

@@ -1,4 +1,4 @@
-import type { KeyholdService } from "../../src/service/service.ts";
+import type { KeyholdService } from "../../src/core/service/service.ts";
 
 /** Malformed or denied. After other errors, a retry or the request itself reaches the log. */
 const finalStatuses: ReadonlySet<number> = new Set([400, 403, 413, 415]);

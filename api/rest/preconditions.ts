@@ -3,8 +3,8 @@
  * `If-Match` and `If-None-Match` honours them, and every other mutation rejects them. No write runs
  * with a precondition ignored.
  */
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { type Precondition, toRevision } from "../../src/service/service.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { type Precondition, toRevision } from "../../src/core/service/service.ts";
 import { matchesRevision, parseTagList, revisionsIn, type TagList } from "../contract/headers.ts";
 import { invalidRequest, type Problem } from "../contract/problem.ts";
 

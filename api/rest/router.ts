@@ -2,8 +2,8 @@
 // its response sent.
 import type { IncomingMessage } from "node:http";
 import type { Express, IRoute, Request, Response } from "express";
-import { err, type Result } from "../../src/base/result.ts";
-import type { Caller } from "../../src/service/service.ts";
+import { err, type Result } from "../../src/core/base/result.ts";
+import type { Caller } from "../../src/core/service/service.ts";
 import { conditionCheckOf } from "../contract/conditions.ts";
 import type { BodyOf, Contract, Operation, OperationId, Parameters } from "../contract/contract.ts";
 import { isUtf8Charset, mediaTypeOf } from "../contract/headers.ts";

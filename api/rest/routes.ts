@@ -1,5 +1,5 @@
 import type { ErrorRequestHandler, Express, Request, Response } from "express";
-import { assert } from "../../src/base/assert.ts";
+import { assert } from "../../src/core/base/assert.ts";
 import {
   internalProblem,
   invalidRequest,

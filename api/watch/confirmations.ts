@@ -3,7 +3,7 @@
  * `watch:confirmed`. Its cost is mostly that of a commit, so the requests of all clients are served
  * in rounds.
  */
-import type { Caller, LeaseId } from "../../src/service/service.ts";
+import type { Caller, LeaseId } from "../../src/core/service/service.ts";
 import { renewalsShape } from "../contract/wire-format.ts";
 import { executeForHolder } from "../operations/holder-writes.ts";
 import type { WatchContext } from "./context.ts";

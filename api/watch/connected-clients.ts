@@ -6,7 +6,7 @@ import {
   labelBytesMax,
   nameTextError,
   type WatchTarget,
-} from "../../src/service/service.ts";
+} from "../../src/core/service/service.ts";
 import { Departures, type Ending, type ListedWatch } from "./departures.ts";
 
 /** What a client says about itself. */

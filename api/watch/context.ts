@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { Caller } from "../../src/service/service.ts";
+import type { Caller } from "../../src/core/service/service.ts";
 import type { AuthContext } from "../auth/authenticate.ts";
 import type { Contract, Schemas } from "../contract/contract.ts";
 import type { Diagnostics, RouteContext, Shutdown } from "../http/context.ts";

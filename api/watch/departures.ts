@@ -1,5 +1,5 @@
 // What a node remembers of the reporting clients that have left it, for `GET /v1/clients`.
-import type { WatchTarget } from "../../src/service/service.ts";
+import type { WatchTarget } from "../../src/core/service/service.ts";
 import type { WatchReports } from "./watch-reports.ts";
 
 /** Long enough to cover a link that breaks just before a deployment writes its change. */

@@ -1,8 +1,8 @@
 // Limits the input of WebSockets. `InboundQueue` paces a client's messages, `InboundBacklog`
 // accounts for their memory, and `InboundBackpressure` pauses a client that does not read.
 import type { Duplex } from "node:stream";
-import type { ByteBudget } from "../../src/flow/limits.ts";
-import type { Scheduler } from "../../src/flow/scheduler.ts";
+import type { ByteBudget } from "../../src/core/flow/limits.ts";
+import type { Scheduler } from "../../src/core/flow/scheduler.ts";
 import type { InboundLimits } from "../limits/defaults.ts";
 
 /** Keeps one busy client from taking a whole time slice. */

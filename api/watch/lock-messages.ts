@@ -1,5 +1,5 @@
-import { err, type Result } from "../../src/base/result.ts";
-import type { Caller, WriteOptions } from "../../src/service/service.ts";
+import { err, type Result } from "../../src/core/base/result.ts";
+import type { Caller, WriteOptions } from "../../src/core/service/service.ts";
 import type { Schemas } from "../contract/contract.ts";
 import { keyOf } from "../contract/fields.ts";
 import type { ValidationError } from "../contract/parameters.ts";

@@ -1,8 +1,8 @@
 import { nextTick } from "node:process";
 import type { Writable } from "node:stream";
 import type { Socket } from "socket.io";
-import { at } from "../../src/base/assert.ts";
-import type { Caller } from "../../src/service/service.ts";
+import { at } from "../../src/core/base/assert.ts";
+import type { Caller } from "../../src/core/service/service.ts";
 import { clientHeader, introductionIn } from "./connected-clients.ts";
 import { eventFrame, type SharedMessage, textFrame, watchNamespace } from "./frames.ts";
 import type { InboundBacklog, InboundBackpressure } from "./inbound.ts";

@@ -1,4 +1,4 @@
-import type { ByteBudget } from "../../src/flow/limits.ts";
+import type { ByteBudget } from "../../src/core/flow/limits.ts";
 import type { SharedMessage } from "./frames.ts";
 
 export type Channel = {

@@ -4,8 +4,8 @@
  */
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
-import type { ReadThrottle } from "../../src/flow/net/read-throttle.ts";
-import { limitWriteSize } from "../../src/security/tls/small-buffers.ts";
+import type { ReadThrottle } from "../../src/node/net/read-throttle.ts";
+import { limitWriteSize } from "../../src/node/security/tls/small-buffers.ts";
 import { invalidRequest, type Problem, problemReply, serviceProblem } from "../contract/problem.ts";
 import type { RouteContext, Shutdown } from "../http/context.ts";
 import type { ExcessConnections } from "../http/excess-connections.ts";

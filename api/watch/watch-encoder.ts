@@ -1,5 +1,5 @@
-import { at } from "../../src/base/assert.ts";
-import { ok, type Result } from "../../src/base/result.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { ok, type Result } from "../../src/core/base/result.ts";
 import {
   bytesOfChange,
   type Change,
@@ -7,8 +7,8 @@ import {
   type QueryError,
   type SnapshotPage,
   type WatchSnapshot,
-} from "../../src/service/service.ts";
-import { leaseShape, lockShape } from "../../src/wire/shapes.ts";
+} from "../../src/core/service/service.ts";
+import { leaseShape, lockShape } from "../../src/core/wire/shapes.ts";
 import {
   batchJson,
   batchPieces,

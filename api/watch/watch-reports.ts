@@ -1,6 +1,6 @@
-import { err, ok, type Result } from "../../src/base/result.ts";
-import { type ByteBudget, TokenBucket } from "../../src/flow/limits.ts";
-import type { Watch, WatchTarget } from "../../src/service/service.ts";
+import { err, ok, type Result } from "../../src/core/base/result.ts";
+import { type ByteBudget, TokenBucket } from "../../src/core/flow/limits.ts";
+import type { Watch, WatchTarget } from "../../src/core/service/service.ts";
 import type { Schemas } from "../contract/contract.ts";
 import type { ValidationError } from "../contract/parameters.ts";
 import {

@@ -1,4 +1,4 @@
-import type { Watch, WatchReadError, WatchSnapshot } from "../../src/service/service.ts";
+import type { Watch, WatchReadError, WatchSnapshot } from "../../src/core/service/service.ts";
 import type { WatchEnd } from "../contract/watch.ts";
 import type { WatchLimits } from "../limits/defaults.ts";
 import type { TargetSet } from "../limits/target-sets.ts";

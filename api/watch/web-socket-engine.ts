@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import { smallRequestBytesMax } from "../../src/flow/net/read-throttle.ts";
+import { smallRequestBytesMax } from "../../src/node/net/read-throttle.ts";
 import { FrameBoundaries, unmaskAsciiFrame } from "./client-frames.ts";
 
 const inputs = new WeakMap<Duplex, WebSocketInput>();

@@ -2,8 +2,8 @@ import type { ConcurrencyLimit } from "../../api/contract/problem.ts";
 import type { WatchLimit } from "../../api/watch/watch-opening.ts";
 import { errorTable, type KeyholdErrorCode } from "../../openapi/client/errors.ts";
 import { problems } from "../../openapi/generated/problems.ts";
-import type { LimitName } from "../../src/machine/command.ts";
-import type { OverloadLimit } from "../../src/service/pending-limits.ts";
+import type { LimitName } from "../../src/core/machine/command.ts";
+import type { OverloadLimit } from "../../src/core/service/pending-limits.ts";
 import { code, table } from "./markdown.ts";
 
 type HttpCode = keyof typeof problems;

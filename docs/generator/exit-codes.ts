@@ -1,4 +1,4 @@
-import { exits } from "../../src/cli/terminal/exit-codes.ts";
+import { exits } from "../../src/tools/cli/terminal/exit-codes.ts";
 import { table } from "./markdown.ts";
 
 type Spec = (typeof exits)[keyof typeof exits];

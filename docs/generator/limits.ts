@@ -7,10 +7,10 @@ import { clientListsMax } from "../../api/rest/cluster/client-routes.ts";
 import { windowSharesMax } from "../../api/watch/watch-credit.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts";
 import { reportCharactersMax, reportsPerSecondMax } from "../../api/watch/watch-reports.ts";
-import { depthMax, fileBytesMax } from "../../src/isomorphic/formats/reading.ts";
-import * as machine from "../../src/machine/limits.ts";
-import { membersMax } from "../../src/raft/limits.ts";
-import { partBytesMax } from "../../src/service/config/prefix-delete.ts";
+import * as machine from "../../src/core/machine/limits.ts";
+import { membersMax } from "../../src/core/raft/limits.ts";
+import { partBytesMax } from "../../src/core/service/config/prefix-delete.ts";
+import { depthMax, fileBytesMax } from "../../src/node/formats/reading.ts";
 import { bytes, count, duration, table } from "./markdown.ts";
 
 const groups: Record<string, Record<string, string>> = {

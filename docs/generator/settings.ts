@@ -1,5 +1,5 @@
-import type { OptionSpec } from "../../src/settings/options.ts";
-import { commandVariables, options } from "../../src/settings/options.ts";
+import type { OptionSpec } from "../../src/node/settings/options.ts";
+import { commandVariables, options } from "../../src/node/settings/options.ts";
 import { bytes, code, count, table } from "./markdown.ts";
 
 const specs = Object.values<OptionSpec>(options);

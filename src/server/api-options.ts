@@ -1,8 +1,8 @@
 import type { ApiTls } from "../../api/http/listen.ts";
 import { type ApiLimits, defaultApiLimits } from "../../api/limits/defaults.ts";
-import type { Logger } from "../base/logger.ts";
-import { urlHost } from "../settings/discovery.ts";
-import type { NodeSettings } from "../settings/settings.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { urlHost } from "../node/settings/discovery.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
 import type { NodeCertificates } from "./certificates.ts";
 import { assertLimitsFit } from "./limit-relations.ts";
 import { clientConnections, openFilesMax } from "./open-files.ts";

@@ -4,16 +4,16 @@
 
 import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
 import type { CallTls } from "../../api/http/node-call.ts";
-import type { Logger } from "../base/logger.ts";
-import { err, ok, type Result } from "../base/result.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { err, ok, type Result } from "../core/base/result.ts";
 import {
   type Credentials,
   certificatesIn,
   checkCredentials,
   validityError,
-} from "../security/tls/credentials.ts";
-import { WatchedFiles, type WatchedOptions } from "../security/watched-files.ts";
-import type { NodeSettings } from "../settings/settings.ts";
+} from "../node/security/tls/credentials.ts";
+import { WatchedFiles, type WatchedOptions } from "../node/security/watched-files.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
 import { type Reloadable, UnusableKeys } from "./host.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 

@@ -1,9 +1,9 @@
-import { messageOf } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { err } from "../base/result.ts";
-import { parseClusterSize } from "../settings/discovery.ts";
-import type { NodeSettings } from "../settings/settings.ts";
-import { readText } from "../system/files.ts";
+import { messageOf } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { err } from "../core/base/result.ts";
+import { parseClusterSize } from "../node/settings/discovery.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
+import { readText } from "../node/system/files.ts";
 
 const rereadMs = 1000;
 

@@ -1,7 +1,7 @@
 import { statfs } from "node:fs/promises";
-import { messageOf } from "../base/assert.ts";
-import { type DiskSpace, isNearlyFull } from "../base/disk-space.ts";
-import type { Logger } from "../base/logger.ts";
+import { messageOf } from "../core/base/assert.ts";
+import { type DiskSpace, isNearlyFull } from "../core/base/disk-space.ts";
+import type { Logger } from "../core/base/logger.ts";
 
 const intervalMs = 5_000;
 

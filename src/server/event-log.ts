@@ -1,11 +1,11 @@
 /** Logs the events of the storage, and changes in this node's vote and in the health of its state. */
 
-import { unreachable } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import type { TransferEvent } from "../replica/snapshots/snapshot-transfer.ts";
-import { noSnapshotSpace } from "../service/cluster/readiness.ts";
-import type { NodeStatus } from "../service/types.ts";
-import type { StorageEvent } from "../storage/options.ts";
+import { unreachable } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import type { TransferEvent } from "../core/replica/snapshots/snapshot-transfer.ts";
+import { noSnapshotSpace } from "../core/service/cluster/readiness.ts";
+import type { NodeStatus } from "../core/service/types.ts";
+import type { StorageEvent } from "../node/storage/options.ts";
 
 const quarantineAdvice =
   "this node is in quarantine and does not vote until a leader has replicated the lost entries to it. The other nodes " +

@@ -9,9 +9,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { messageOf } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { ok } from "../base/result.ts";
+import { messageOf } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { ok } from "../core/base/result.ts";
 import {
   digestOf,
   type KeyholdService,
@@ -19,10 +19,10 @@ import {
   partsOfToken,
   thisNode,
   tokenText,
-} from "../service/service.ts";
-import type { NodeSettings } from "../settings/settings.ts";
-import { syncPath } from "../storage/durable-writes.ts";
-import { writeNewAsync } from "../system/write-file.ts";
+} from "../core/service/service.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
+import { syncPath } from "../node/storage/durable-writes.ts";
+import { writeNewAsync } from "../node/system/write-file.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
 import { activationOrigin } from "./token-history.ts";

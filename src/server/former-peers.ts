@@ -3,12 +3,13 @@
  * peers are down while it listens for them (`bootstrap/lone-founder.ts`). They call it again when they
  * return. From then on it must not serve, because their clients still have its address.
  */
-import { revisionMargin } from "../backup/first-revision.ts";
-import { noLineage, writeLineage } from "../backup/lineage-file.ts";
-import type { Logger } from "../base/logger.ts";
-import { memberName } from "../base/member-name.ts";
-import { storeIdOf } from "../bootstrap/formation.ts";
-import type { KeyholdNode } from "../service/node.ts";
+
+import type { Logger } from "../core/base/logger.ts";
+import { memberName } from "../core/base/member-name.ts";
+import type { KeyholdNode } from "../core/service/node.ts";
+import { revisionMargin } from "../node/backup/first-revision.ts";
+import { noLineage, writeLineage } from "../node/backup/lineage-file.ts";
+import { storeIdOf } from "../node/bootstrap/formation.ts";
 
 /** Call it repeatedly. It stores the stop, because those peers may be silent at the next start. */
 export async function yieldToFormerPeers(

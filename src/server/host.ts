@@ -1,4 +1,4 @@
-import type { Logger } from "../base/logger.ts";
+import type { Logger } from "../core/base/logger.ts";
 
 /** The program that runs a node: its log, and how it reacts when the node stops by itself. */
 export type NodeHost = {

@@ -4,15 +4,15 @@
  */
 
 import { readFile } from "node:fs/promises";
-import { messageOf } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { LogThrottle } from "../flow/log-throttle.ts";
-import { dialectOf } from "../isomorphic/access/sign-on-settings.ts";
-import type { Issuer } from "../security/jwt/issuer.ts";
-import { FetchedKeys, fileOrigin, parseKeySet, urlOrigin } from "../security/jwt/key-set.ts";
-import { readSecret, SignOnRelay } from "../security/jwt/provider-client.ts";
-import { JwtVerifier } from "../security/jwt/verifier.ts";
-import type { NodeSettings } from "../settings/settings.ts";
+import { messageOf } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { LogThrottle } from "../core/flow/log-throttle.ts";
+import type { Issuer } from "../node/security/jwt/issuer.ts";
+import { FetchedKeys, fileOrigin, parseKeySet, urlOrigin } from "../node/security/jwt/key-set.ts";
+import { readSecret, SignOnRelay } from "../node/security/jwt/provider-client.ts";
+import { dialectOf } from "../node/security/jwt/sign-on-settings.ts";
+import { JwtVerifier } from "../node/security/jwt/verifier.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
 import { type Reloadable, UnusableKeys } from "./host.ts";
 import { realTime } from "./real-ports.ts";
 

@@ -4,20 +4,25 @@
 import { responseBytesMax as forwardedBytesMax } from "../../api/http/node-call.ts";
 import type { ApiLimits } from "../../api/limits/defaults.ts";
 import { narrowedTargetsMax, targetsMax } from "../../api/watch/watch-opening.ts";
-import { assert } from "../base/assert.ts";
-import { itemsMax } from "../codec/entry-codec.ts";
-import * as machine from "../machine/limits.ts";
-import { rowsPerPageMax } from "../machine/reads/pages.ts";
-import { waitersScannedMax, waitersShownMax } from "../machine/reads/views.ts";
-import { addressLengthMax, memberIdsMax, membersMax, receivedMembersMax } from "../raft/limits.ts";
-import { proposalsPerMessageMax } from "../service/writes/commands.ts";
-import { historyLengthMax } from "../storage/incarnation-history.ts";
-import { keyBytesMax } from "../storage/lmdb-tables.ts";
-import { clusterInfoBytesMax } from "../transport/cluster-info.ts";
-import { frameBytesMax } from "../transport/frame.ts";
-import { ancestorsLengthMax, ancestorsMax } from "../transport/incarnation.ts";
-import { reportedMax } from "../transport/incarnation-report.ts";
-import { chunkBytesMax } from "../transport/snapshot-chunks.ts";
+import { assert } from "../core/base/assert.ts";
+import { itemsMax } from "../core/codec/entry-codec.ts";
+import * as machine from "../core/machine/limits.ts";
+import { rowsPerPageMax } from "../core/machine/reads/pages.ts";
+import { waitersScannedMax, waitersShownMax } from "../core/machine/reads/views.ts";
+import {
+  addressLengthMax,
+  memberIdsMax,
+  membersMax,
+  receivedMembersMax,
+} from "../core/raft/limits.ts";
+import { proposalsPerMessageMax } from "../core/service/writes/commands.ts";
+import { historyLengthMax } from "../node/storage/incarnation-history.ts";
+import { keyBytesMax } from "../node/storage/lmdb-tables.ts";
+import { clusterInfoBytesMax } from "../node/transport/cluster-info.ts";
+import { frameBytesMax } from "../node/transport/frame.ts";
+import { ancestorsLengthMax, ancestorsMax } from "../node/transport/incarnation.ts";
+import { reportedMax } from "../node/transport/incarnation-report.ts";
+import { chunkBytesMax } from "../node/transport/snapshot-chunks.ts";
 
 const MIB = 1024 * 1024;
 

@@ -14,10 +14,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { messageOf } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { options } from "../settings/options.ts";
-import type { NodeSettings } from "../settings/settings.ts";
+import { messageOf } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { options } from "../node/settings/options.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
 import { UnusableKeys } from "./host.ts";
 
 /**

@@ -3,7 +3,7 @@
  * timer of its own, which would wake an idle node twice as often.
  */
 import { createHistogram } from "node:perf_hooks";
-import type { Clock, Timers } from "../replica/ports.ts";
+import type { Clock, Timers } from "../core/replica/ports.ts";
 import type { NodeGauge } from "./node-gauges.ts";
 
 type Time = { readonly clock: Pick<Clock, "monotonicMs">; readonly timers: Timers };

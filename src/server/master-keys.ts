@@ -1,8 +1,8 @@
-import { messageOf } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { type Cipher, type Keyring, parseKeyFile } from "../security/encryption.ts";
-import { WatchedFiles } from "../security/watched-files.ts";
-import { type DataKeys, openDataKeys } from "../storage/data-keys.ts";
+import { messageOf } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { type Cipher, type Keyring, parseKeyFile } from "../node/security/encryption.ts";
+import { WatchedFiles } from "../node/security/watched-files.ts";
+import { type DataKeys, openDataKeys } from "../node/storage/data-keys.ts";
 import { type Reloadable, UnusableKeys } from "./host.ts";
 
 export type MasterKeys = Reloadable & {

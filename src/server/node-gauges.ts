@@ -1,8 +1,8 @@
 import type { MetricSource } from "../../api/metrics/registry.ts";
-import type { RaftView } from "../raft/index.ts";
-import type { KeyholdNode } from "../service/node.ts";
-import type { LmdbStorage } from "../storage/lmdb-storage.ts";
-import type { HttpTransport, PeerStats } from "../transport/transport.ts";
+import type { RaftView } from "../core/raft/index.ts";
+import type { KeyholdNode } from "../core/service/node.ts";
+import type { LmdbStorage } from "../node/storage/lmdb-storage.ts";
+import type { HttpTransport, PeerStats } from "../node/transport/transport.ts";
 import type { ProtocolErrorLog } from "./protocol-errors.ts";
 
 export type NodeGauge = MetricSource;

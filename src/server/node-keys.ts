@@ -1,5 +1,5 @@
-import type { Logger } from "../base/logger.ts";
-import type { NodeSettings } from "../settings/settings.ts";
+import type { Logger } from "../core/base/logger.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
 import { type NodeCertificates, openCertificates } from "./certificates.ts";
 import type { Reloadable } from "./host.ts";
 import type { IdentityProvider } from "./identity-provider.ts";

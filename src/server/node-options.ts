@@ -1,16 +1,16 @@
 /** Derives the options of the service, the storage and snapshot transfers from the settings. */
 import { randomInt, randomUUID } from "node:crypto";
-import type { Established } from "../bootstrap/establish.ts";
-import { storeIdOf } from "../bootstrap/formation.ts";
-import type { RealPortsOptions } from "../bootstrap/real-ports.ts";
-import type { MigrationOptions } from "../migration/migrate.ts";
-import { toNodeId } from "../raft/types.ts";
-import type { SnapshotTransferOptions } from "../replica/snapshots/snapshot-transfer.ts";
-import type { NodeOptions } from "../service/node.ts";
-import { renewalsMax } from "../service/service.ts";
-import { protectionsOf } from "../settings/protections.ts";
-import { leasePromiseMsOf, type NodeSettings } from "../settings/settings.ts";
-import { planBudget } from "../storage/budget.ts";
+import { toNodeId } from "../core/raft/types.ts";
+import type { SnapshotTransferOptions } from "../core/replica/snapshots/snapshot-transfer.ts";
+import type { NodeOptions } from "../core/service/node.ts";
+import { renewalsMax } from "../core/service/service.ts";
+import type { Established } from "../node/bootstrap/establish.ts";
+import { storeIdOf } from "../node/bootstrap/formation.ts";
+import type { RealPortsOptions } from "../node/bootstrap/real-ports.ts";
+import type { MigrationOptions } from "../node/migration/migrate.ts";
+import { protectionsOf } from "../node/settings/protections.ts";
+import { leasePromiseMsOf, type NodeSettings } from "../node/settings/settings.ts";
+import { planBudget } from "../node/storage/budget.ts";
 import { forwardBytesMax, messageBytesMax, sentChunkBytesMax } from "./limit-relations.ts";
 import { realMemberState } from "./member-state.ts";
 

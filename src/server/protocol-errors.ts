@@ -1,7 +1,7 @@
-import { unreachable } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { LogThrottle } from "../flow/log-throttle.ts";
-import type { ProtocolError } from "../replica/driver.ts";
+import { unreachable } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { LogThrottle } from "../core/flow/log-throttle.ts";
+import type { ProtocolError } from "../core/replica/driver.ts";
 
 /** The same error from the same sender is logged once in this time. All are counted. */
 const quietMs = 10_000;

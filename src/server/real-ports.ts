@@ -2,11 +2,11 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { type CallTls, httpNodeCall } from "../../api/http/node-call.ts";
 import type { ApiPorts } from "../../api/ports.ts";
-import { processScheduler } from "../flow/net/read-throttle.ts";
-import type { Scheduler } from "../flow/scheduler.ts";
-import type { Clock, EventLoop, Timers } from "../replica/ports.ts";
-import { lookup } from "../system/lookup.ts";
-import { timeLimits } from "../system/time-limit.ts";
+import type { Scheduler } from "../core/flow/scheduler.ts";
+import type { Clock, EventLoop, Timers } from "../core/replica/ports.ts";
+import { processScheduler } from "../node/net/read-throttle.ts";
+import { lookup } from "../node/system/lookup.ts";
+import { timeLimits } from "../node/system/time-limit.ts";
 
 /**
  * The API's clock, randomness and network in production. `tls` is for its requests to other nodes.

@@ -8,7 +8,7 @@ import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../base/assert.ts";
+import { at } from "../core/base/assert.ts";
 import {
   digestOf,
   type KeyholdService,
@@ -16,18 +16,18 @@ import {
   thisNode,
   tokenText,
   toNodeId,
-} from "../service/service.ts";
-import { syncDirectory } from "../storage/durable-writes.ts";
-import { StorageError } from "../storage/errors.ts";
-import { readIdentity } from "../storage/identity-file.ts";
-import { type Ownership, takeOwnership } from "../storage/ownership.ts";
+} from "../core/service/service.ts";
+import { syncDirectory } from "../node/storage/durable-writes.ts";
+import { StorageError } from "../node/storage/errors.ts";
+import { readIdentity } from "../node/storage/identity-file.ts";
+import { type Ownership, takeOwnership } from "../node/storage/ownership.ts";
 import {
   readRecovery,
   removeRecovery,
   type WantedToken,
   writeRecovery,
-} from "../storage/recovery-file.ts";
-import { writeNew } from "../system/write-file.ts";
+} from "../node/storage/recovery-file.ts";
+import { writeNew } from "../node/system/write-file.ts";
 import { newSecret } from "./real-ports.ts";
 import { activationOrigin, hasEnded } from "./token-history.ts";
 

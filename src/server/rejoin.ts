@@ -1,9 +1,9 @@
-import type { BootstrapPorts } from "../bootstrap/ports.ts";
-import { membersIn, survey } from "../bootstrap/survey.ts";
-import { operatorMark } from "../raft/registered-ids.ts";
-import type { NodeId } from "../raft/types.ts";
-import type { KeyholdNode } from "../service/node.ts";
-import type { NodeSettings } from "../settings/settings.ts";
+import { operatorMark } from "../core/raft/registered-ids.ts";
+import type { NodeId } from "../core/raft/types.ts";
+import type { KeyholdNode } from "../core/service/node.ts";
+import type { BootstrapPorts } from "../node/bootstrap/ports.ts";
+import { membersIn, survey } from "../node/bootstrap/survey.ts";
+import type { NodeSettings } from "../node/settings/settings.ts";
 import type { NodeHost, NodeRetired, RunningNode } from "./host.ts";
 
 const pollMs = 1000;

@@ -1,7 +1,7 @@
-import { unreachable } from "../base/assert.ts";
-import { lostDataAdvice } from "../bootstrap/formation.ts";
-import type { IncarnationErrorCode } from "../bootstrap/incarnations.ts";
-import { memberRemovedCode } from "../transport/handshake.ts";
+import { unreachable } from "../core/base/assert.ts";
+import { lostDataAdvice } from "../node/bootstrap/formation.ts";
+import type { IncarnationErrorCode } from "../node/bootstrap/incarnations.ts";
+import { memberRemovedCode } from "../node/transport/handshake.ts";
 import type { NodeHost, NodeRetired } from "./host.ts";
 
 /**

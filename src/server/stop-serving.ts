@@ -1,7 +1,7 @@
 import type { ApiServer } from "../../api/server.ts";
-import type { Timers } from "../replica/ports.ts";
-import type { KeyholdNode } from "../service/node.ts";
-import { thisNode } from "../service/service.ts";
+import type { Timers } from "../core/replica/ports.ts";
+import type { KeyholdNode } from "../core/service/node.ts";
+import { thisNode } from "../core/service/service.ts";
 
 type Parts = {
   readonly service: KeyholdNode;

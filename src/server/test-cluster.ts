@@ -8,9 +8,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadSettings } from "../settings/settings.ts";
-import { requestText } from "../system/http-client.ts";
-import { nodeVersionError } from "../system/node-version.ts";
+import { loadSettings } from "../node/settings/settings.ts";
+import { requestText } from "../node/system/http-client.ts";
+import { nodeVersionError } from "../node/system/node-version.ts";
 import type { RunningNode } from "./host.ts";
 import { startNode } from "./start-node.ts";
 

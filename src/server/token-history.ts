@@ -5,10 +5,10 @@
  * An ID does not identify a token that an operator made: many are called `first`. So a node names
  * the token in the request ID of the command that activates it, which the audit log keeps.
  */
-import { type Origin, ringOf } from "../machine/audit.ts";
-import { isExpired } from "../machine/identity/authorize.ts";
-import type { AuditView, TokenView } from "../machine/query.ts";
-import { digestOf, type KeyholdService, thisNode } from "../service/service.ts";
+import { type Origin, ringOf } from "../core/machine/audit.ts";
+import { isExpired } from "../core/machine/identity/authorize.ts";
+import type { AuditView, TokenView } from "../core/machine/query.ts";
+import { digestOf, type KeyholdService, thisNode } from "../core/service/service.ts";
 
 type Token = { readonly id: string; readonly digest: string };
 type IdentityList = "roleList" | "principalList" | "tokenList";

@@ -3,10 +3,10 @@
  * peer several times a second: each distinct reason is logged once, and then every 30 seconds with
  * a count.
  */
-import { unreachable } from "../base/assert.ts";
-import type { Logger } from "../base/logger.ts";
-import { LogThrottle } from "../flow/log-throttle.ts";
-import type { TransportEvent } from "../transport/transport.ts";
+import { unreachable } from "../core/base/assert.ts";
+import type { Logger } from "../core/base/logger.ts";
+import { LogThrottle } from "../core/flow/log-throttle.ts";
+import type { TransportEvent } from "../node/transport/transport.ts";
 
 /** A peer stream closed. Each failed connection attempt also counts as an outgoing one. */
 export type StreamEnd = Extract<

@@ -2,7 +2,7 @@
  * A closed-loop load generator: each client starts its next operation when the last one completes.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { messageOf } from "../../src/base/assert.ts";
+import { messageOf } from "../../src/core/base/assert.ts";
 
 /** One operation by the numbered client. Rejects on failure. */
 export type Operation = (client: number) => Promise<void>;

@@ -1,10 +1,10 @@
 /** What a round trip between the nodes costs a client that is next to a follower. */
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient, type KeyholdClient, unwrap } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { SlowNetwork } from "../kit/slow-network.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { lab } from "../src/security/tls/lab.ts";
+import { lab } from "../src/node/security/tls/lab.ts";
 
 type Options = {
   readonly roundTripMs: number;

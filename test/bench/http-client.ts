@@ -5,7 +5,7 @@
  */
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { lab } from "../src/security/tls/lab.ts";
+import { lab } from "../src/node/security/tls/lab.ts";
 
 export type HttpResponse = { readonly status: number; readonly body: string };
 export type Call = {

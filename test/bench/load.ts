@@ -1,7 +1,7 @@
 /**
  * Runs workloads in a closed loop and prints throughput, latency, errors and each node's CPU time.
  */
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { closedLoop, percentile } from "./closed-loop.ts";
 import { HttpClient } from "./http-client.ts";

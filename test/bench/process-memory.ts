@@ -3,7 +3,7 @@
  * the kernel's socket buffers (Linux).
  */
 import { readFileSync } from "node:fs";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { call } from "../cluster/rest.ts";
 import type { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
-import { startBrowser } from "../api/ui/browser.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
+import { startBrowser } from "../src/tools/console/browser.ts";
 import { buildOf } from "./clients/sides.ts";
 
 type Options = {

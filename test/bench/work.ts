@@ -2,7 +2,7 @@
  * The load generator's workloads. Each is one client operation that throws on any failed response.
  */
 
-import { unreachable } from "../../src/base/assert.ts";
+import { unreachable } from "../../src/core/base/assert.ts";
 import type { Call, HttpClient, HttpResponse } from "./http-client.ts";
 import { keyNames } from "./key-names.ts";
 

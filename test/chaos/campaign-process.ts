@@ -3,7 +3,7 @@
  * closes.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { messageOf } from "../../src/base/assert.ts";
+import { messageOf } from "../../src/core/base/assert.ts";
 import { randomStreams } from "../simulation/world/random.ts";
 import { Backups } from "./backups.ts";
 import { Cluster, stuckMs } from "./cluster.ts";

@@ -10,14 +10,14 @@ import { createClient, type KeyholdClient } from "../../openapi/client/client.ts
 import { Cancellation } from "../../openapi/client/connection/cancellation.ts";
 import { httpOf } from "../../openapi/client/connection/host-fetch.ts";
 import type { ClusterStatus } from "../../openapi/generated/types.ts";
-import { messageOf } from "../../src/base/assert.ts";
-import { withSemiSpaceLimit } from "../../src/cli/dev/node-options.ts";
-import { createAuthority, issue } from "../../src/security/ca/issuer.ts";
-import { nodeUri } from "../../src/security/tls/certificate-names.ts";
+import { messageOf } from "../../src/core/base/assert.ts";
+import { createAuthority, issue } from "../../src/node/security/ca/issuer.ts";
+import { nodeUri } from "../../src/node/security/tls/certificate-names.ts";
+import { withSemiSpaceLimit } from "../../src/tools/cli/dev/node-options.ts";
 import { cpuSecondsOf } from "../kit/cpu-time.ts";
 import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { SlowSystem } from "../src/system/slow-system.ts";
+import { SlowSystem } from "../src/node/system/slow-system.ts";
 import type { Recorder } from "./history.ts";
 import { buildMemorySampler, type MemorySampler } from "./memory-sampler.ts";
 import {

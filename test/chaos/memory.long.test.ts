@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { buildSync } from "esbuild";
 import { describe, expect, test } from "vitest";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
-import { withSemiSpaceLimit } from "../../src/cli/dev/node-options.ts";
+import { withSemiSpaceLimit } from "../../src/tools/cli/dev/node-options.ts";
 import { freePorts } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { keyholdMain } from "../kit/test-node.ts";

@@ -6,7 +6,7 @@ import { isRetryable } from "../../openapi/client/errors.ts";
 import type { Hold } from "../../openapi/client/locks/hold.ts";
 import { unwrap } from "../../openapi/client/result.ts";
 import type { WatchEvent } from "../../openapi/client/watches/cursor.ts";
-import { at, messageOf } from "../../src/base/assert.ts";
+import { at, messageOf } from "../../src/core/base/assert.ts";
 import { until } from "../kit/until.ts";
 import type { Expectation, KeyOutput } from "../simulation/clients/history.ts";
 import type { RandomStream } from "../simulation/world/random.ts";

@@ -3,13 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
-import { memberName } from "../../src/base/member-name.ts";
+import { memberName } from "../../src/core/base/member-name.ts";
 import { freePorts } from "../kit/ports.ts";
 import { TestNode } from "../kit/test-node.ts";
 import { tlsSettings } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { keyhold } from "../src/cli/command.ts";
-import { lab } from "../src/security/tls/lab.ts";
+import { lab } from "../src/node/security/tls/lab.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 const withinMs = 60_000;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { queueLengthMax } from "../../src/machine/limits.ts";
+import { queueLengthMax } from "../../src/core/machine/limits.ts";
 import { measureUse } from "../bench/process-memory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { handOff } from "./crowd.ts";

@@ -1,6 +1,6 @@
 /** Socket.IO workloads with many clients: contenders for one lock, and lease renewals. */
 import type { Socket } from "socket.io-client";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import type { TestCluster } from "../kit/test-cluster.ts";
 import { until } from "../kit/until.ts";
 import { connected } from "./flood.ts";

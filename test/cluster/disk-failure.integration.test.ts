@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePorts } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { keyholdMain, TestNode } from "../kit/test-node.ts";
-import { newStore, snapshotOf } from "../src/backup/saved-store.ts";
+import { newStore, snapshotOf } from "../src/node/backup/saved-store.ts";
 import { call, RotatingCaller } from "./rest.ts";
 
 test.each([1, 2, 3])(

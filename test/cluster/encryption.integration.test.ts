@@ -6,13 +6,13 @@ import { chmodSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
-import { keyringOf, newKey } from "../../src/security/encryption.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { keyringOf, newKey } from "../../src/node/security/encryption.ts";
 import { privateValue } from "../kit/logged-secrets.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { keyhold } from "../src/cli/command.ts";
-import { filesWith } from "../src/storage/files-with.ts";
+import { filesWith } from "../src/node/storage/files-with.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 test("no value reaches a disk in plaintext, and none is lost in a key rotation", async () => {
   const directory = temporaryDirectory();

@@ -7,8 +7,8 @@ import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { keyhold } from "../src/cli/command.ts";
-import { provider, rules } from "../src/security/jwt/provider.ts";
+import { provider, rules } from "../src/node/security/jwt/provider.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 const first = `khk_first_${"a".repeat(43)}`;
 const fresh = `khk_fresh_${"b".repeat(43)}`;

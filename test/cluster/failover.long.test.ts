@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { awakeMsOf } from "../kit/stopwatch.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { until } from "../kit/until.ts";

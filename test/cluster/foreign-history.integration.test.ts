@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readMeta } from "../../src/machine/state/meta.ts";
-import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
-import { readIdentity } from "../../src/storage/identity-file.ts";
-import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
+import { readMeta } from "../../src/core/machine/state/meta.ts";
+import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../src/core/raft/types.ts";
+import { readIdentity } from "../../src/node/storage/identity-file.ts";
+import { LmdbStorage } from "../../src/node/storage/lmdb-storage.ts";
 import { logWrite } from "../contracts/entries.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";

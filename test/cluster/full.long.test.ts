@@ -11,7 +11,7 @@ import { call, type Reply } from "./rest.ts";
 
 const MIB = 1024 * 1024;
 const catchUpMsMax = 60_000;
-/** The smallest LMDB map that a node accepts. src/storage/budget.ts derives the quota from it. */
+/** The smallest LMDB map that a node accepts. src/node/storage/budget.ts derives the quota from it. */
 const environment = { KEYHOLD_MAP_BYTES_MAX: String(512 * MIB), KEYHOLD_LOG_LEVEL: "info" };
 const writers = 2;
 

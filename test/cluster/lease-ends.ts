@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { options } from "../../src/settings/options.ts";
+import { options } from "../../src/node/settings/options.ts";
 import { HttpClient } from "../bench/http-client.ts";
 import type { TestCluster } from "../kit/test-cluster.ts";
 import { keepAlive } from "./flood.ts";

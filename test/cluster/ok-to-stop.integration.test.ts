@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../kit/until.ts";
-import { keyhold, Running } from "../src/cli/command.ts";
+import { keyhold, Running } from "../src/tools/cli/command.ts";
 import { discoveringNodes } from "./discovering-nodes.ts";
 
 test("with the units' environment files, the last two voters wait until a member asks for a shutdown", async () => {

@@ -2,14 +2,14 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
-import { issue } from "../../src/security/ca/issuer.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { issue } from "../../src/node/security/ca/issuer.ts";
 import { freePorts } from "../kit/ports.ts";
 import { TestCluster, testPeerSecret } from "../kit/test-cluster.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { Running } from "../src/cli/command.ts";
-import { lab, valid } from "../src/security/tls/lab.ts";
+import { lab, valid } from "../src/node/security/tls/lab.ts";
+import { Running } from "../src/tools/cli/command.ts";
 import { Counter, numberIn } from "./counters.ts";
 import { RotatingCaller } from "./rest.ts";
 

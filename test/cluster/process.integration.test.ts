@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { freePorts } from "../kit/ports.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, TestNode } from "../kit/test-node.ts";

@@ -2,12 +2,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { newKey } from "../../src/security/encryption.ts";
+import { newKey } from "../../src/node/security/encryption.ts";
 import { privateValue } from "../kit/logged-secrets.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { keyhold } from "../src/cli/command.ts";
-import { filesWith } from "../src/storage/files-with.ts";
+import { filesWith } from "../src/node/storage/files-with.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 test("a node without the cluster's key or authentication runs only if it turns them off", async () => {
   const directory = temporaryDirectory();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { at } from "../../src/base/assert.ts";
-import { readIdentity } from "../../src/storage/identity-file.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { readIdentity } from "../../src/node/storage/identity-file.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { until } from "../kit/until.ts";
 

@@ -3,11 +3,11 @@ import { existsSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { keyhold } from "../src/cli/command.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 const msMax = 60_000;
 

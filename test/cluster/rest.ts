@@ -1,6 +1,6 @@
 /** A minimal REST client that uses one node at a time and fails over to the next. */
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 
 /** A response, with the headers that tests check. */
 export type Reply = {

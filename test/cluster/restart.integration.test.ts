@@ -1,6 +1,6 @@
 /** Restarts one or all nodes of a real cluster, gracefully and after a crash. */
 import { expect, test } from "vitest";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { call, RotatingCaller } from "./rest.ts";
 

@@ -5,8 +5,8 @@ import { createClient, unwrap } from "../../openapi/client/index.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { get, tlsSettings } from "../kit/tls-files.ts";
 import { eventually, until } from "../kit/until.ts";
-import { keyhold } from "../src/cli/command.ts";
-import { lab } from "../src/security/tls/lab.ts";
+import { lab } from "../src/node/security/tls/lab.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 /** Starts a writer, a waiter and a live config at each of `urls`, and one holder. */
 async function startApplications(urls: readonly string[], options) {

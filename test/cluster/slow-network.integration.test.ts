@@ -7,7 +7,7 @@ import { SlowNetwork } from "../kit/slow-network.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { get } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { lab } from "../src/security/tls/lab.ts";
+import { lab } from "../src/node/security/tls/lab.ts";
 
 test("nodes that are 400 ms apart form a cluster with TLS, serve, and survive their leader's stop", {
   timeout: 120_000,

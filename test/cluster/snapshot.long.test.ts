@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { PeerProxy } from "../kit/peer-proxy.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";

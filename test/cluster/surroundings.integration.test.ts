@@ -5,15 +5,15 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import { keyringOf, newKey } from "../../src/security/encryption.ts";
+import { keyringOf, newKey } from "../../src/node/security/encryption.ts";
 import { projectRoot } from "../kit/project-root.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { tlsSettings } from "../kit/tls-files.ts";
 import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
-import { provider, rules } from "../src/security/jwt/provider.ts";
-import { forever, lacksSlowSystem, SlowSystem } from "../src/system/slow-system.ts";
+import { provider, rules } from "../src/node/security/jwt/provider.ts";
+import { forever, lacksSlowSystem, SlowSystem } from "../src/node/system/slow-system.ts";
 import { call, RotatingCaller } from "./rest.ts";
 
 /** A node without authentication ignores it. */

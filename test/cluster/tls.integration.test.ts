@@ -6,13 +6,13 @@ import { request } from "node:https";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { CallClient } from "../kit/api/call-client.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { get, writeCertificate } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
-import { certificateOf, expired, foreign, lab } from "../src/security/tls/lab.ts";
+import { certificateOf, expired, foreign, lab } from "../src/node/security/tls/lab.ts";
 
 test("nodes with certificates need no secret, forward to the leader, and let a new node join", async () => {
   await using cluster = await TestCluster.start({ tls: true });

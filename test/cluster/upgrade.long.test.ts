@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createClient, type KeyholdClient } from "../../openapi/client/index.ts";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../src/core/machine/versions.ts";
 import { projectRoot } from "../kit/project-root.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
@@ -32,7 +32,7 @@ class NewerBuild implements Disposable {
     cpSync(join(root, "dist"), join(this.#directory, "dist"), { recursive: true, filter });
     for (const name of ["node_modules", "openapi", "package.json"])
       symlinkSync(join(root, name), join(this.#directory, name));
-    const file = join(this.#directory, "dist/src/machine/versions.js");
+    const file = join(this.#directory, "dist/src/core/machine/versions.js");
     const parts = readFileSync(file, "utf8").split(`clusterVersionSupported = ${older};`);
     expect(parts).toHaveLength(2);
     writeFileSync(file, parts.join(`clusterVersionSupported = ${newer};`));

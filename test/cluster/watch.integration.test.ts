@@ -3,11 +3,11 @@ import { randomUUID } from "node:crypto";
 import { io } from "socket.io-client";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient, type EventsItem, type Watch } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
+import { at } from "../../src/core/base/assert.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import type { TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { keyhold } from "../src/cli/command.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 import { RotatingCaller } from "./rest.ts";
 
 /** Collects a watch's items in the background. */

@@ -1,7 +1,7 @@
 /** Small fixtures for storage tests. */
-import { metaKey } from "../../src/machine/state/keys.ts";
-import { initialMeta } from "../../src/machine/state/meta.ts";
-import type { TableWrite } from "../../src/machine/state/tables.ts";
+import { metaKey } from "../../src/core/machine/state/keys.ts";
+import { initialMeta } from "../../src/core/machine/state/meta.ts";
+import type { TableWrite } from "../../src/core/machine/state/tables.ts";
 import {
   type Entry,
   type Membership,
@@ -10,8 +10,8 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../src/raft/types.ts";
-import type { LogWrite } from "../../src/replica/ports.ts";
+} from "../../src/core/raft/types.ts";
+import type { LogWrite } from "../../src/core/replica/ports.ts";
 
 /** A joint membership with every list populated, since each must survive storage. */
 export const membership: Membership = {

@@ -1,6 +1,6 @@
 /** A simulated cluster whose services are stopped, so that a contract can use their ports. */
 import { expect } from "vitest";
-import type { NodeId } from "../../src/raft/types.ts";
+import type { NodeId } from "../../src/core/raft/types.ts";
 import { scripted } from "../simulation/scripted.ts";
 import type { SimNode } from "../simulation/world/sim-node.ts";
 

@@ -1,7 +1,7 @@
 /** A deterministic in-memory network. A hub delivers one message at a time, on request. */
 
-import type { MemberAddress, Message, NodeId } from "../../src/raft/types.ts";
-import type { Network } from "../../src/replica/ports.ts";
+import type { MemberAddress, Message, NodeId } from "../../src/core/raft/types.ts";
+import type { Network } from "../../src/core/replica/ports.ts";
 
 /** A node's handlers for messages and for unreachable peers. */
 export type MemoryHandlers = {

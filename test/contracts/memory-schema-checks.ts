@@ -1,6 +1,6 @@
-import { err, ok } from "../../src/base/result.ts";
-import { compileSchema } from "../../src/schemas/validator.ts";
-import type { SchemaChecks } from "../../src/service/writes/schema-checks.ts";
+import { err, ok } from "../../src/core/base/result.ts";
+import type { SchemaChecks } from "../../src/core/service/writes/schema-checks.ts";
+import { compileSchema } from "../../src/node/schemas/validator.ts";
 
 /**
  * Validates within the call, for tests in virtual time. There is no limit on CPU time or memory.

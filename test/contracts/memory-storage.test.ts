@@ -1,6 +1,6 @@
 /** Runs the storage contract on the in-memory disk, and tests its crash simulation. */
 import { expect, test } from "vitest";
-import { toLogIndex } from "../../src/raft/types.ts";
+import { toLogIndex } from "../../src/core/raft/types.ts";
 import { logWrite, membership, noop } from "./entries.ts";
 import { type DurableImage, emptyImage, MemoryStorage } from "./memory-storage.ts";
 import { MemoryTables, writeAll } from "./memory-tables.ts";

@@ -2,8 +2,12 @@
  * An in-memory disk for unit tests. A write waits for its scheduler, then becomes durable and
  * visible atomically, as in LMDB. A crash returns the state that a restart would find.
  */
-import { assert } from "../../src/base/assert.ts";
-import { type TableReader, type TableWrite, tableNames } from "../../src/machine/state/tables.ts";
+import { assert } from "../../src/core/base/assert.ts";
+import {
+  type TableReader,
+  type TableWrite,
+  tableNames,
+} from "../../src/core/machine/state/tables.ts";
 import {
   type Entry,
   entryBytes,
@@ -16,10 +20,10 @@ import {
   toClusterTimeMs,
   toLogIndex,
   toTerm,
-} from "../../src/raft/types.ts";
-import type { Disk, LogWrite } from "../../src/replica/ports.ts";
-import { checkTableWrites } from "../../src/storage/lmdb-tables.ts";
-import { checkLogWrite } from "../../src/storage/log/segmented-log.ts";
+} from "../../src/core/raft/types.ts";
+import type { Disk, LogWrite } from "../../src/core/replica/ports.ts";
+import { checkTableWrites } from "../../src/node/storage/lmdb-tables.ts";
+import { checkLogWrite } from "../../src/node/storage/log/segmented-log.ts";
 import { MemoryTables, writeAll } from "./memory-tables.ts";
 
 /** The state that survives a crash. One storage at a time owns and mutates it. */

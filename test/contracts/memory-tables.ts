@@ -1,8 +1,8 @@
 /** In-memory tables, used by the in-memory storage and the state machine's tests. */
-import { assert } from "../../src/base/assert.ts";
-import { Identities } from "../../src/machine/state/identities.ts";
-import { OrderedMap } from "../../src/machine/state/ordered-map.ts";
-import { RequestIds } from "../../src/machine/state/request-ids.ts";
+import { assert } from "../../src/core/base/assert.ts";
+import { Identities } from "../../src/core/machine/state/identities.ts";
+import { OrderedMap } from "../../src/core/machine/state/ordered-map.ts";
+import { RequestIds } from "../../src/core/machine/state/request-ids.ts";
 import {
   type KeyRange,
   type TableName,
@@ -10,7 +10,7 @@ import {
   type TableWrite,
   type TableWriter,
   tableNames,
-} from "../../src/machine/state/tables.ts";
+} from "../../src/core/machine/state/tables.ts";
 
 /** Writes take effect immediately, and a range read returns a copy. */
 export class MemoryTables implements TableWriter {

@@ -7,8 +7,8 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../src/raft/types.ts";
-import type { Network } from "../../src/replica/ports.ts";
+} from "../../src/core/raft/types.ts";
+import type { Network } from "../../src/core/replica/ports.ts";
 
 /** A running node's network, and the messages that it received. */
 export type Endpoint = {

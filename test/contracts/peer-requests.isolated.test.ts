@@ -4,12 +4,12 @@ import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { responseBytesMax } from "../../api/http/node-call.ts";
-import { toNodeId } from "../../src/raft/types.ts";
+import { toNodeId } from "../../src/core/raft/types.ts";
+import { requestClusterInfo } from "../../src/node/transport/cluster-info.ts";
 import { realApiPorts } from "../../src/server/real-ports.ts";
-import { requestClusterInfo } from "../../src/transport/cluster-info.ts";
 import { addressOf } from "../simulation/faults/operators.ts";
 import { Startup } from "../simulation/world/startup.ts";
-import { openRecorded, testAccess } from "../src/transport/http-harness.ts";
+import { openRecorded, testAccess } from "../src/node/transport/http-harness.ts";
 import { idleCluster } from "./idle-cluster.ts";
 
 const [n1, n2] = [toNodeId("n1"), toNodeId("n2")];

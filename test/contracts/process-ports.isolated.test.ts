@@ -4,8 +4,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { pino } from "pino";
 import { describe, expect, test } from "vitest";
 import { hostEnvironment } from "../../openapi/client/environment.ts";
-import { recordsIn } from "../../src/bootstrap/ports.ts";
-import { realPorts } from "../../src/bootstrap/real-ports.ts";
+import { recordsIn } from "../../src/node/bootstrap/ports.ts";
+import { realPorts } from "../../src/node/bootstrap/real-ports.ts";
 import { realApiPorts } from "../../src/server/real-ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { SdkMachine } from "../simulation/clients/sdk-machine.ts";
@@ -91,21 +91,21 @@ async function simulated() {
 
 test("a logger without `error` is reported", () => {
   const log = { info: () => undefined, warn: () => undefined };
-  expect(missingIn(log, "src/bootstrap/ports.ts", "BootstrapLog")).toEqual(["error"]);
+  expect(missingIn(log, "src/node/bootstrap/ports.ts", "BootstrapLog")).toEqual(["error"]);
 });
 
 test("the simulated API sees every method of the service", async () => {
   const { service } = await simulated();
-  expect(missingIn(service, "src/service/types.ts", "KeyholdService")).toEqual([]);
+  expect(missingIn(service, "src/core/service/types.ts", "KeyholdService")).toEqual([]);
 });
 
 test.each([
-  ["Disk", "src/replica/ports.ts", "disk"],
-  ["Snapshots", "src/replica/ports.ts", "snapshots"],
-  ["Network", "src/replica/ports.ts", "network"],
-  ["Clock", "src/replica/ports.ts", "clock"],
-  ["EventLoop", "src/replica/ports.ts", "eventLoop"],
-  ["Timers", "src/replica/ports.ts", "timers"],
+  ["Disk", "src/core/replica/ports.ts", "disk"],
+  ["Snapshots", "src/core/replica/ports.ts", "snapshots"],
+  ["Network", "src/core/replica/ports.ts", "network"],
+  ["Clock", "src/core/replica/ports.ts", "clock"],
+  ["EventLoop", "src/core/replica/ports.ts", "eventLoop"],
+  ["Timers", "src/core/replica/ports.ts", "timers"],
 ])("a simulated node has every member of %s", async (name, file, port) => {
   const { node } = await simulated();
   expect(missingIn(node[port], file, name)).toEqual([]);
@@ -116,14 +116,14 @@ describe.each([
   ["the simulator's ports", simulated],
 ])("%s", (_, open) => {
   test.each([
-    ["BootstrapLog", "src/bootstrap/ports.ts", ({ log }) => log],
-    ["BootstrapPorts", "src/bootstrap/ports.ts", ({ bootstrap }) => bootstrap],
-    ["DirectoryRecords", "src/bootstrap/ports.ts", ({ records }) => records],
-    ["Logger", "src/base/logger.ts", ({ log }) => log],
+    ["BootstrapLog", "src/node/bootstrap/ports.ts", ({ log }) => log],
+    ["BootstrapPorts", "src/node/bootstrap/ports.ts", ({ bootstrap }) => bootstrap],
+    ["DirectoryRecords", "src/node/bootstrap/ports.ts", ({ records }) => records],
+    ["Logger", "src/core/base/logger.ts", ({ log }) => log],
     ["ApiPorts", "api/ports.ts", ({ api }) => api],
-    ["Clock", "src/replica/ports.ts", ({ api }) => api.clock],
-    ["EventLoop", "src/replica/ports.ts", ({ api }) => api.eventLoop],
-    ["Timers", "src/replica/ports.ts", ({ api }) => api.timers],
+    ["Clock", "src/core/replica/ports.ts", ({ api }) => api.clock],
+    ["EventLoop", "src/core/replica/ports.ts", ({ api }) => api.eventLoop],
+    ["Timers", "src/core/replica/ports.ts", ({ api }) => api.timers],
     ["Environment", "openapi/client/environment.ts", ({ sdk }) => sdk],
     ["Clock", "openapi/client/environment.ts", ({ sdk }) => sdk.clock],
   ])("have every member of %s in %s", async (name, file, portOf) => {

@@ -1,6 +1,6 @@
 /** The real schema checker and its in-memory substitute must return the same results. */
 import { afterAll, describe, expect, test } from "vitest";
-import { SchemaProcess } from "../../src/schemas/schema-process.ts";
+import { SchemaProcess } from "../../src/node/schemas/schema-process.ts";
 import { memorySchemaChecks } from "./memory-schema-checks.ts";
 
 const checker = new SchemaProcess();

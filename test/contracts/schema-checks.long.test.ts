@@ -1,6 +1,6 @@
 // The schema checker's limits on CPU time and memory.
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { SchemaProcess } from "../../src/schemas/schema-process.ts";
+import { SchemaProcess } from "../../src/node/schemas/schema-process.ts";
 
 const checker = new SchemaProcess();
 afterAll(() => checker.close());

@@ -3,10 +3,10 @@ import { type ChildProcess, spawnSync } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { readFileSync, readlinkSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { SchemaProcess } from "../../src/schemas/schema-process.ts";
-import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
+import { SchemaProcess } from "../../src/node/schemas/schema-process.ts";
+import { LmdbStorage } from "../../src/node/storage/lmdb-storage.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { optionsFor } from "../src/storage/storage-options.ts";
+import { optionsFor } from "../src/node/storage/storage-options.ts";
 
 const endless = ['{"pattern":"^(a+)+$"}', [Buffer.from(`"${"a".repeat(60)}!"`)]] as const;
 

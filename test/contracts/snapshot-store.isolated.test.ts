@@ -1,10 +1,10 @@
 /** The contract for every `SnapshotStore`: on LMDB, and on the simulator's disk. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
+import { LmdbStorage } from "../../src/node/storage/lmdb-storage.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
 import { SimSnapshotStore } from "../simulation/world/snapshot-store.ts";
-import { optionsFor } from "../src/storage/storage-options.ts";
+import { optionsFor } from "../src/node/storage/storage-options.ts";
 import { appliedAt, baseAt } from "./entries.ts";
 import { simulatedDisk } from "./simulated-disk.ts";
 import { written } from "./storage-contract.ts";

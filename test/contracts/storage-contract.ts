@@ -1,16 +1,16 @@
 /** The contract for every `Disk` implementation. */
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { TableWrite } from "../../src/machine/state/tables.ts";
-import { compareKeys } from "../../src/machine/state/tables.ts";
+import type { TableWrite } from "../../src/core/machine/state/tables.ts";
+import { compareKeys } from "../../src/core/machine/state/tables.ts";
 import {
   type Entry,
   type SnapshotMeta,
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../src/raft/types.ts";
-import type { Disk, LogWrite } from "../../src/replica/ports.ts";
+} from "../../src/core/raft/types.ts";
+import type { Disk, LogWrite } from "../../src/core/replica/ports.ts";
 import { appliedAt, baseAt, command, logWrite, membership, noop } from "./entries.ts";
 
 /** One durable state, opened by successive storages. */

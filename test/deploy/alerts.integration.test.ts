@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
-import { notReadyReasons } from "../../src/service/cluster/readiness.ts";
+import { notReadyReasons } from "../../src/core/service/cluster/readiness.ts";
 import { anchorsOf, root } from "../docs/pages.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { lacks, program } from "../programs.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { loadSettings } from "../../src/settings/settings.ts";
+import { loadSettings } from "../../src/node/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { lacks } from "../programs.ts";
 import { artifacts } from "./artifacts.ts";

@@ -5,7 +5,7 @@ import { openSync, readFileSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { certify } from "../../src/security/ca/directory.ts";
+import { certify } from "../../src/node/security/ca/directory.ts";
 import { freePorts } from "../kit/ports.ts";
 import { until } from "../kit/until.ts";
 import { program } from "../programs.ts";

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { call } from "../cluster/rest.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
-import { keyhold } from "../src/cli/command.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 
 const foreignFiles = (directory: string) =>
   execFileSync("find", ["-H", directory, "!", "(", "-uid", "61234", "-gid", "61235", ")"], {

@@ -3,12 +3,12 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
-import { certifyNode } from "../../src/cli/certificate-settings.ts";
+import { certifyNode } from "../../src/tools/cli/certificate-settings.ts";
 import { startApi } from "../kit/api/harness.ts";
 import { freePorts } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
-import { standIn } from "../src/backup/s3-stand-in.ts";
-import { endAll, keyhold, Running } from "../src/cli/command.ts";
+import { standIn } from "../src/node/backup/s3-stand-in.ts";
+import { endAll, keyhold, Running } from "../src/tools/cli/command.ts";
 
 afterEach(endAll);
 

@@ -19,7 +19,7 @@ import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
-import { urlHost } from "../../src/settings/discovery.ts";
+import { urlHost } from "../../src/node/settings/discovery.ts";
 import { type Containers, entrypoint, type Sandbox } from "./containers.ts";
 import type { ControlPlane } from "./control-plane.ts";
 

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { until } from "../kit/until.ts";
 import { lacks } from "../programs.ts";
-import { provider, rules } from "../src/security/jwt/provider.ts";
+import { provider, rules } from "../src/node/security/jwt/provider.ts";
 import { controlPlanePrograms, startControlPlane } from "./control-plane.ts";
 
 test.skipIf(lacks(...controlPlanePrograms))(

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
+import { loadSettings } from "../../src/node/settings/settings.ts";
 import { startNode } from "../../src/server/start-node.ts";
-import { loadSettings } from "../../src/settings/settings.ts";
 import { freePorts } from "../kit/ports.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
 

@@ -4,11 +4,11 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../openapi/client/index.ts";
-import { issue } from "../../src/security/ca/issuer.ts";
+import { issue } from "../../src/node/security/ca/issuer.ts";
 import { startGuardedApi } from "../kit/api/guarded-api.ts";
 import { until } from "../kit/until.ts";
-import { provider } from "../src/security/jwt/provider.ts";
-import { credentialsOf, lab, valid } from "../src/security/tls/lab.ts";
+import { provider } from "../src/node/security/jwt/provider.ts";
+import { credentialsOf, lab, valid } from "../src/node/security/tls/lab.ts";
 import { runbooksOf } from "./pages.ts";
 import { Shell } from "./shell.ts";
 

@@ -6,7 +6,7 @@
  *   ```json output             everything that the preceding shell block printed; `...` matches any text in a line
  *   ```text output app.mts     what that program prints next
  *   ```ts check                is a fragment, with an SDK client named `client` in scope
- *   ```sh runbook restore      is a step of a procedure, which a test such as test/src/backup/runbooks.integration.test.ts runs by this name
+ *   ```sh runbook restore      is a step of a procedure, which a test such as test/src/node/backup/runbooks.integration.test.ts runs by this name
  *
  * Other blocks are only displayed. Every `run` and `check` block must also report a denied request
  * and outlast a restart of its node: see failures.integration.test.ts.

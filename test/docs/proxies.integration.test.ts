@@ -10,7 +10,7 @@ import { TestCluster } from "../kit/test-cluster.ts";
 import { get } from "../kit/tls-files.ts";
 import { until } from "../kit/until.ts";
 import { lacks, program } from "../programs.ts";
-import { certificateOf, lab } from "../src/security/tls/lab.ts";
+import { certificateOf, lab } from "../src/node/security/tls/lab.ts";
 import { readPage } from "./pages.ts";
 
 const starters = {

@@ -1,6 +1,6 @@
 /** The state that the examples of the OpenAPI spec presuppose. */
 import { expect } from "vitest";
-import { digestOf, thisNode } from "../../src/service/service.ts";
+import { digestOf, thisNode } from "../../src/core/service/service.ts";
 import { type Method, send, type TestApi } from "../kit/api/harness.ts";
 
 export async function call(

@@ -7,7 +7,7 @@ import { RotatingCaller } from "../cluster/rest.ts";
 import { startApi } from "../kit/api/harness.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 import { eventually, until } from "../kit/until.ts";
-import { certificateOf, lab, replaceable } from "../src/security/tls/lab.ts";
+import { certificateOf, lab, replaceable } from "../src/node/security/tls/lab.ts";
 import { startExampleNode } from "./example-node.ts";
 import { blocksOf, root } from "./pages.ts";
 import { Shell } from "./shell.ts";

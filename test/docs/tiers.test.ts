@@ -1,6 +1,6 @@
 /** Checks that the pages and the CLI's help agree on what is core and what is optional. */
 import { expect, test } from "vitest";
-import { subcommands } from "../../src/cli/subcommands.ts";
+import { subcommands } from "../../src/tools/cli/subcommands.ts";
 import { readPage } from "./pages.ts";
 
 /** The first column of the table under a tier's heading, without links. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { decodeCommands, encodeBatch, encodeCommand } from "../../src/codec/command-codec.ts";
-import { make } from "../src/machine/machine-fixture.ts";
+import { decodeCommands, encodeBatch, encodeCommand } from "../../src/core/codec/command-codec.ts";
+import { make } from "../src/core/machine/machine-fixture.ts";
 
 test("a batch of commands keeps its bytes", () => {
   const commands = [make.remove("k"), make.release("n", "l3", 3)].map((body) => ({

@@ -3,14 +3,14 @@
  * number, or other versions would silently misread logs.
  */
 import { describe, expect, test } from "vitest";
-import { decodeCommand, encodeCommand } from "../../src/codec/command-codec.ts";
-import type { Origin } from "../../src/machine/audit.ts";
-import type { PrincipalCaller } from "../../src/machine/caller.ts";
-import type { CommandBody, CommandName, NewCommand } from "../../src/machine/command.ts";
-import { kindsByTag } from "../../src/machine/commands/table.ts";
-import { toFence, toRevision } from "../../src/machine/types.ts";
-import { toLogIndex, toNodeId } from "../../src/raft/types.ts";
-import { leaseId, make } from "../src/machine/machine-fixture.ts";
+import { decodeCommand, encodeCommand } from "../../src/core/codec/command-codec.ts";
+import type { Origin } from "../../src/core/machine/audit.ts";
+import type { PrincipalCaller } from "../../src/core/machine/caller.ts";
+import type { CommandBody, CommandName, NewCommand } from "../../src/core/machine/command.ts";
+import { kindsByTag } from "../../src/core/machine/commands/table.ts";
+import { toFence, toRevision } from "../../src/core/machine/types.ts";
+import { toLogIndex, toNodeId } from "../../src/core/raft/types.ts";
+import { leaseId, make } from "../src/core/machine/machine-fixture.ts";
 import { frozenCommands } from "./command-bytes.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { createReader, createWriter, writtenBytes } from "../../src/bytes/cursor.ts";
-import { entriesSizeMax, putEntries, takeEntries } from "../../src/codec/entry-codec.ts";
-import { decodeTableWrites, encodeTableWrites } from "../../src/codec/table-writes-codec.ts";
-import { MalformedCommand } from "../../src/machine/commands/fields.ts";
-import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../src/raft/types.ts";
+import { createReader, createWriter, writtenBytes } from "../../src/core/bytes/cursor.ts";
+import { entriesSizeMax, putEntries, takeEntries } from "../../src/core/codec/entry-codec.ts";
+import { decodeTableWrites, encodeTableWrites } from "../../src/core/codec/table-writes-codec.ts";
+import { MalformedCommand } from "../../src/core/machine/commands/fields.ts";
+import { type Entry, toClusterTimeMs, toLogIndex, toTerm } from "../../src/core/raft/types.ts";
 import { membership } from "../contracts/entries.ts";
 
 const place = { prevLogIndex: toLogIndex(0), prevLogTerm: toTerm(0), term: toTerm(1) };

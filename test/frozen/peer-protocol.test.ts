@@ -1,6 +1,6 @@
 /** Pins the peer protocol byte for byte: frames of every kind, and the headers before them. */
 import { describe, expect, test } from "vitest";
-import { decodeMessage, messageKinds } from "../../src/codec/message-codec.ts";
+import { decodeMessage, messageKinds } from "../../src/core/codec/message-codec.ts";
 import {
   type Message,
   type Payload,
@@ -8,11 +8,15 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../src/raft/types.ts";
-import { accessOf, signResponse } from "../../src/transport/authentication.ts";
-import { encodeMessage, frameHeaderBytes, pingFrame } from "../../src/transport/frame.ts";
-import { joinHeaders, protocolVersion, requestHeaders } from "../../src/transport/handshake.ts";
-import { chunkHeaders, formatChunkResponse } from "../../src/transport/snapshot-chunks.ts";
+} from "../../src/core/raft/types.ts";
+import { accessOf, signResponse } from "../../src/node/transport/authentication.ts";
+import { encodeMessage, frameHeaderBytes, pingFrame } from "../../src/node/transport/frame.ts";
+import {
+  joinHeaders,
+  protocolVersion,
+  requestHeaders,
+} from "../../src/node/transport/handshake.ts";
+import { chunkHeaders, formatChunkResponse } from "../../src/node/transport/snapshot-chunks.ts";
 import { complete } from "../kit/complete.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";
 import { frozenProtocol } from "./protocol-bytes.ts";

@@ -5,13 +5,13 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { ChunkAppender } from "../../src/bytes/chunks.ts";
-import { Packer } from "../../src/bytes/packing.ts";
-import { payloadCodes } from "../../src/codec/entry-codec.ts";
-import { fromFormat9 } from "../../src/codec/format-9.ts";
-import { packEndedVersion } from "../../src/machine/state/layouts.ts";
-import { tableNames } from "../../src/machine/state/tables.ts";
-import { toFence, toRevision, toTicket } from "../../src/machine/types.ts";
+import { ChunkAppender } from "../../src/core/bytes/chunks.ts";
+import { Packer } from "../../src/core/bytes/packing.ts";
+import { payloadCodes } from "../../src/core/codec/entry-codec.ts";
+import { fromFormat9 } from "../../src/core/codec/format-9.ts";
+import { packEndedVersion } from "../../src/core/machine/state/layouts.ts";
+import { tableNames } from "../../src/core/machine/state/tables.ts";
+import { toFence, toRevision, toTicket } from "../../src/core/machine/types.ts";
 import {
   type Entry,
   type Payload,
@@ -19,24 +19,24 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../src/raft/types.ts";
+} from "../../src/core/raft/types.ts";
 import {
   type IdentityRecord,
   readIdentity,
   writeIdentity,
-} from "../../src/storage/identity-file.ts";
+} from "../../src/node/storage/identity-file.ts";
 import {
   encodeRecord,
   isWhole,
   type LogRecord,
   readContent,
   readHead,
-} from "../../src/storage/log/record.ts";
-import { encodeSegmentHead, Segment } from "../../src/storage/log/segment.ts";
-import { readPeersFile, writePeersFile } from "../../src/storage/peers-file.ts";
-import { decodeChecked, formatVersion, RecordEncoder } from "../../src/storage/records.ts";
-import { decodeRow, encodeRow } from "../../src/storage/rows.ts";
-import { type SnapshotChunk, snapshotChunk } from "../../src/storage/snapshot-format.ts";
+} from "../../src/node/storage/log/record.ts";
+import { encodeSegmentHead, Segment } from "../../src/node/storage/log/segment.ts";
+import { readPeersFile, writePeersFile } from "../../src/node/storage/peers-file.ts";
+import { decodeChecked, formatVersion, RecordEncoder } from "../../src/node/storage/records.ts";
+import { decodeRow, encodeRow } from "../../src/node/storage/rows.ts";
+import { type SnapshotChunk, snapshotChunk } from "../../src/node/storage/snapshot-format.ts";
 import { complete } from "../kit/complete.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { bytesOf, expectFrozen } from "./frozen.ts";

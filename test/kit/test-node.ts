@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { withSemiSpaceLimit } from "../../src/cli/dev/node-options.ts";
+import { withSemiSpaceLimit } from "../../src/tools/cli/dev/node-options.ts";
 import { cpuSecondsOf } from "./cpu-time.ts";
 import { projectRoot } from "./project-root.ts";
 import { get } from "./tls-files.ts";

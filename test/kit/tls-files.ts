@@ -4,8 +4,8 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest, Agent as TlsAgent } from "node:https";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import type { Issued } from "../../src/security/ca/issuer.ts";
-import { certificateOf, lab } from "../src/security/tls/lab.ts";
+import type { Issued } from "../../src/node/security/ca/issuer.ts";
+import { certificateOf, lab } from "../src/node/security/tls/lab.ts";
 
 /** Writes the certificate of node `id` into `directory`, and returns the settings that use it. */
 export async function tlsSettings(directory: string, id: string): Promise<Record<string, string>> {

@@ -1,6 +1,6 @@
 // Part of `make lint`: fails if modules import each other, directly or through other modules. Biome
 // finds only cycles between files. A module is a directory or a file directly in `src`,
-// `src/isomorphic` or `api`. The optional argument is the root of the project to check.
+// `src/tools/shared` or `api`. The optional argument is the root of the project to check.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, sep } from "node:path";
 
@@ -11,7 +11,9 @@ const relativeImport = /\b(?:from|import)\s*\(?\s*"(\.\.?\/[^"]+)"/g;
 
 function moduleOf(path: string): string {
   const parts = path.split(sep);
-  return parts.slice(0, parts[1] === "isomorphic" ? 3 : 2).join("/");
+  return parts
+    .slice(0, parts[2] === "shared" ? 4 : /^(core|node|tools)$/.test(parts[1] ?? "") ? 3 : 2)
+    .join("/");
 }
 
 /** For each module, the modules that it imports, and the imports that do so. */

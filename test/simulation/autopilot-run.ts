@@ -1,8 +1,8 @@
 /** Runs of nodes that manage their own membership, under the invariants of every other run. */
 
-import { memberName } from "../../src/base/member-name.ts";
-import { wantedRole } from "../../src/raft/registered-ids.ts";
-import type { AutopilotOptions } from "../../src/service/cluster/autopilot.ts";
+import { memberName } from "../../src/core/base/member-name.ts";
+import { wantedRole } from "../../src/core/raft/registered-ids.ts";
+import type { AutopilotOptions } from "../../src/core/service/cluster/autopilot.ts";
 import { ProbeWrites } from "./clients/probe-writes.ts";
 import { drawPlan, type RunOptions } from "./faults/plan.ts";
 import type { SimNode } from "./world/sim-node.ts";

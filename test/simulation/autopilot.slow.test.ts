@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { memberName } from "../../src/base/member-name.ts";
-import { anyone } from "../../src/machine/caller.ts";
-import { toNodeId } from "../../src/raft/types.ts";
+import { memberName } from "../../src/core/base/member-name.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
+import { toNodeId } from "../../src/core/raft/types.ts";
 import { runSelfManaged, selfManaged } from "./autopilot-run.ts";
 import { addressOf } from "./faults/operators.ts";
 import { calmDisk } from "./world/disk-model.ts";

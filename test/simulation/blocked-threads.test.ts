@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { anyone } from "../../src/machine/caller.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
 import { scripted } from "./scripted.ts";
 import { calmNetwork } from "./world/network-model.ts";
 

@@ -1,12 +1,15 @@
 // A client writes again after the cluster has forgotten the requests up to its position.
 import { describe, expect, test, vi } from "vitest";
 import { unwrap } from "../../openapi/client/index.ts";
-import { Driver } from "../../src/replica/driver.ts";
-import { thisNode } from "../../src/service/service.ts";
-import { make } from "../src/machine/machine-fixture.ts";
+import { Driver } from "../../src/core/replica/driver.ts";
+import { thisNode } from "../../src/core/service/service.ts";
+import { make } from "../src/core/machine/machine-fixture.ts";
 import { scriptedWithSdk } from "./scripted-sdk.ts";
 
-vi.mock("../../src/machine/limits.ts", async (real) => ({ ...(await real()), requestsMax: 50 }));
+vi.mock("../../src/core/machine/limits.ts", async (real) => ({
+  ...(await real()),
+  requestsMax: 50,
+}));
 
 const upTo = (length: number) => Array.from({ length }, (_, i) => i + 1);
 const writes = {

@@ -1,7 +1,7 @@
 // A member that gets heartbeats, but its entries late. The nodes have the default timeouts.
 import { describe, expect, test } from "vitest";
-import { anyone } from "../../src/machine/caller.ts";
-import { readinessOf } from "../../src/service/cluster/readiness.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
+import { readinessOf } from "../../src/core/service/cluster/readiness.ts";
 import { seed } from "../kit/replay.ts";
 import { supervised } from "./stop-run.ts";
 import { calmDisk } from "./world/disk-model.ts";

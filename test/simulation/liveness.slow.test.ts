@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { at } from "../../src/base/assert.ts";
-import { anyone } from "../../src/machine/caller.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
 import { sized } from "../kit/size.ts";
 import { drawBasePlan, drawPlan } from "./faults/plan.ts";
 import { simulate } from "./run.ts";

@@ -1,6 +1,6 @@
 // Waits for locks through the real API and SDK, in virtual time, while nodes stop or are cut off.
 import { describe, expect, test } from "vitest";
-import { readLock } from "../../src/machine/locks/locks.ts";
+import { readLock } from "../../src/core/machine/locks/locks.ts";
 import { sized } from "../kit/size.ts";
 import { SdkMachine } from "./clients/sdk-machine.ts";
 import { SdkNetwork } from "./clients/sdk-network.ts";

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { anyone } from "../../src/machine/caller.ts";
-import { readinessOf } from "../../src/service/cluster/readiness.ts";
-import { VersionCheck } from "../../src/service/version-check.ts";
-import { make } from "../src/machine/machine-fixture.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
+import { readinessOf } from "../../src/core/service/cluster/readiness.ts";
+import { VersionCheck } from "../../src/core/service/version-check.ts";
+import { make } from "../src/core/machine/machine-fixture.ts";
 import { readRecording } from "../upgrade/recordings.ts";
 import { scripted } from "./scripted.ts";
 

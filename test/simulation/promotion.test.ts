@@ -1,7 +1,7 @@
 // The leader's wait for a learner that is slow, silent, stale or not registered yet.
 import { describe, expect, test } from "vitest";
-import { anyone } from "../../src/machine/caller.ts";
-import { readinessOf } from "../../src/service/cluster/readiness.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
+import { readinessOf } from "../../src/core/service/cluster/readiness.ts";
 import { addressOf } from "./faults/operators.ts";
 import { scripted } from "./scripted.ts";
 

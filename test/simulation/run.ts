@@ -4,10 +4,10 @@
  * history.
  */
 
-import { at } from "../../src/base/assert.ts";
-import { storeIdOf } from "../../src/bootstrap/formation.ts";
-import { stallMsMax } from "../../src/raft/liveness.ts";
-import { membersOf } from "../../src/raft/members.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { stallMsMax } from "../../src/core/raft/liveness.ts";
+import { membersOf } from "../../src/core/raft/members.ts";
+import { storeIdOf } from "../../src/node/bootstrap/formation.ts";
 import { type CommittedFact, committedWrites, replay } from "./checks/committed-log.ts";
 import { type CheckName, type Finding, findingText, type Report } from "./checks/finding.ts";
 import { checkLinearizable, describeVerdict } from "./checks/linearizability.ts";

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
-import { at } from "../../src/base/assert.ts";
-import { anyone } from "../../src/machine/caller.ts";
-import type { MembershipChange } from "../../src/raft/types.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
+import type { MembershipChange } from "../../src/core/raft/types.ts";
 import { ProbeWrites } from "./clients/probe-writes.ts";
 import { addressOf } from "./faults/operators.ts";
 import { drawPlan, type RunOptions } from "./faults/plan.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { kindsByTag } from "../../src/machine/commands/table.ts";
+import { kindsByTag } from "../../src/core/machine/commands/table.ts";
 import { sized } from "../kit/size.ts";
 import { missedGoals, sdkPaths } from "./checks/coverage.ts";
 import { findingText } from "./checks/finding.ts";

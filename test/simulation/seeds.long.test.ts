@@ -27,7 +27,7 @@ test("120 seeds have no findings, and cover every fault and event on the list", 
 test("16 seeds with history limits small enough to be reached have no findings", {
   timeout,
 }, async () => {
-  const file = "src/machine/limits.ts";
+  const file = "src/core/machine/limits.ts";
   const replaced = edited([
     { file, find: "revisionsKeptMax = 100_000", replace: "revisionsKeptMax = 40" },
     { file, find: "revisionsPinnedMax = 200_000", replace: "revisionsPinnedMax = 120" },

@@ -2,8 +2,8 @@
 // never heals. The nodes have the default timeouts, and each client is next to its node.
 import { describe, expect, test } from "vitest";
 import { unwrap } from "../../openapi/client/index.ts";
-import { at } from "../../src/base/assert.ts";
-import { anyone } from "../../src/machine/caller.ts";
+import { at } from "../../src/core/base/assert.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
 import { seed } from "../kit/replay.ts";
 import { isFullSize, sized } from "../kit/size.ts";
 import { selfManaged } from "./autopilot-run.ts";

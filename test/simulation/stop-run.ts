@@ -1,5 +1,5 @@
 /** Runs `keyhold ok-to-stop` beside simulated nodes, and stops them as a supervisor would. */
-import { toNodeId } from "../../src/raft/types.ts";
+import { toNodeId } from "../../src/core/raft/types.ts";
 import { announceShutdown, awaitStopPermit } from "../../src/server/await-stop-permit.ts";
 import { selfManaged } from "./autopilot-run.ts";
 import { ProbeWrites } from "./clients/probe-writes.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { anyone } from "../../src/machine/caller.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
 import { sized } from "../kit/size.ts";
 import { ProbeWrites } from "./clients/probe-writes.ts";
 import { runExpiry, supervised } from "./stop-run.ts";

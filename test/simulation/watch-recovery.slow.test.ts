@@ -1,11 +1,11 @@
 // A live config finds a current node within the witness's bound. The client picks nodes and backoffs
 // at random, so each test has several clients, and checks the slowest.
 import { expect, test } from "vitest";
-import { anyone } from "../../src/machine/caller.ts";
-import type { CommandBody } from "../../src/machine/command.ts";
+import { anyone } from "../../src/core/machine/caller.ts";
+import type { CommandBody } from "../../src/core/machine/command.ts";
 import { seed } from "../kit/replay.ts";
 import { sized } from "../kit/size.ts";
-import { make } from "../src/machine/machine-fixture.ts";
+import { make } from "../src/core/machine/machine-fixture.ts";
 import type { SdkProcess } from "./clients/sdk-process.ts";
 import { perBadNodeMs } from "./clients/witness.ts";
 import { type SdkWorld, scriptedWithSdk } from "./scripted-sdk.ts";

@@ -1,9 +1,9 @@
 // A client's concurrent writes to one key, at a round trip of 20 ms in virtual time.
 import { describe, expect, test, vi } from "vitest";
 import { unwrap } from "../../openapi/client/index.ts";
-import { Driver } from "../../src/replica/driver.ts";
-import { thisNode } from "../../src/service/service.ts";
-import { make } from "../src/machine/machine-fixture.ts";
+import { Driver } from "../../src/core/replica/driver.ts";
+import { thisNode } from "../../src/core/service/service.ts";
+import { make } from "../src/core/machine/machine-fixture.ts";
 import { balancerUrl } from "./clients/sdk-network.ts";
 import { SdkProcess } from "./clients/sdk-process.ts";
 import { scriptedWithSdk } from "./scripted-sdk.ts";

@@ -21,25 +21,25 @@ const restSuites = "test/api/rest/rest.isolated.test.ts";
 /** The code that docs/guarantees.md and SECURITY.md rely on. */
 export const coreModules: readonly Module[] = [
   {
-    name: "src/raft",
-    path: "src/raft",
-    tests: ["test/src/raft/*.test.ts"],
-    slow: ["test/src/raft/{random-cluster,hostile-messages}.*test.ts"],
+    name: "src/core/raft",
+    path: "src/core/raft",
+    tests: ["test/src/core/raft/*.test.ts"],
+    slow: ["test/src/core/raft/{random-cluster,hostile-messages}.*test.ts"],
   },
   {
-    name: "src/replica",
-    path: "src/replica",
-    tests: ["test/src/replica/*.test.ts"],
+    name: "src/core/replica",
+    path: "src/core/replica",
+    tests: ["test/src/core/replica/*.test.ts"],
   },
   {
-    name: "src/storage",
-    path: "src/storage",
-    tests: ["test/src/storage/**/*.test.ts", "test/frozen/storage.test.ts"],
+    name: "src/node/storage",
+    path: "src/node/storage",
+    tests: ["test/src/node/storage/**/*.test.ts", "test/frozen/storage.test.ts"],
     slow: ["**/*.integration.test.ts"],
   },
   {
-    name: "src/machine (locks, identity)",
-    path: "src/machine",
+    name: "src/core/machine (locks, identity)",
+    path: "src/core/machine",
     core: [
       "apply.ts",
       "commands/identity-commands.ts",
@@ -50,12 +50,12 @@ export const coreModules: readonly Module[] = [
       "locks",
       "state",
     ],
-    tests: ["test/src/machine/**/*.test.ts"],
-    slow: ["test/src/machine/bounded-work/*"],
+    tests: ["test/src/core/machine/**/*.test.ts"],
+    slow: ["test/src/core/machine/bounded-work/*"],
   },
   {
-    name: "src/machine (config, jobs)",
-    path: "src/machine",
+    name: "src/core/machine (config, jobs)",
+    path: "src/core/machine",
     core: [
       "commands/change-request-commands.ts",
       "commands/config-commands.ts",
@@ -76,16 +76,16 @@ export const coreModules: readonly Module[] = [
       "rollout-steps.ts",
     ],
     tests: [
-      "test/src/machine/**/*.test.ts",
+      "test/src/core/machine/**/*.test.ts",
       restSuites,
       "test/api/rest/config/{change-records,change-requests,incidents,parts,purge}.*test.ts",
       "test/api/operations/holder-writes.slow.test.ts",
     ],
-    slow: ["test/src/machine/bounded-work/*"],
+    slow: ["test/src/core/machine/bounded-work/*"],
   },
   {
-    name: "src/service",
-    path: "src/service",
+    name: "src/core/service",
+    path: "src/core/service",
     core: [
       "authorization.ts",
       "lock-waits.ts",
@@ -97,20 +97,20 @@ export const coreModules: readonly Module[] = [
       "writes",
     ],
     tests: [
-      "test/src/service/*.test.ts",
+      "test/src/core/service/*.test.ts",
       restSuites,
       "test/api/{auth,calls,operations}/*.test.ts",
       "test/simulation/write-order.slow.test.ts",
       "test/api/rest/batches/*.test.ts",
       "test/api/watch/watch{,-access,-confirm,-options}.*test.ts",
     ],
-    slow: ["test/src/service/{autopilot,costs,members,state-check,stop-permits}.*test.ts"],
+    slow: ["test/src/core/service/{autopilot,costs,members,state-check,stop-permits}.*test.ts"],
   },
   {
-    name: "src/service/config",
-    path: "src/service/config",
+    name: "src/core/service/config",
+    path: "src/core/service/config",
     tests: [
-      "test/src/service/{change-records,clean-ups,prefix-delete}.*test.ts",
+      "test/src/core/service/{change-records,clean-ups,prefix-delete}.*test.ts",
       restSuites,
       "test/api/rest/config/*.test.ts",
     ],
@@ -123,25 +123,25 @@ export const coreModules: readonly Module[] = [
       "test/api/{auth,calls,watch}/*.test.ts",
       restSuites,
       "test/api/http/{cors,tls}.*test.ts",
-      "test/src/service/{revoked-permissions,shared-snapshots}.*test.ts",
+      "test/src/core/service/{revoked-permissions,shared-snapshots}.*test.ts",
       "test/openapi/client/{broken-locks,token-rotation}.*test.ts",
     ],
   },
   {
-    name: "src/security",
-    path: "src/security",
+    name: "src/node/security",
+    path: "src/node/security",
     tests: [
-      "test/src/security/**/*.test.ts",
-      "test/src/storage/at-rest.isolated.test.ts",
-      "test/{src/transport,api/http}/tls.*test.ts",
+      "test/src/node/security/**/*.test.ts",
+      "test/src/node/storage/at-rest.isolated.test.ts",
+      "test/{src/node/transport,api/http}/tls.*test.ts",
       "test/api/{auth/sign-on,limits/connection-storm}.*test.ts",
     ],
-    slow: ["test/src/security/tls/reload.integration.test.ts"],
+    slow: ["test/src/node/security/tls/reload.integration.test.ts"],
   },
   {
-    name: "src/backup",
-    path: "src/backup",
-    tests: ["test/src/backup/*.test.ts"],
+    name: "src/node/backup",
+    path: "src/node/backup",
+    tests: ["test/src/node/backup/*.test.ts"],
     slow: ["**/*.integration.test.ts"],
   },
   {
@@ -205,7 +205,8 @@ export function coreFilesOf({ path, core = ["."] }: Module): string[] {
 
 /** Outside the core, a module's tests are those at its own path under `test`. */
 export function moduleOf(file: string): Module {
-  const path = file.split("/").slice(0, -1).slice(0, 2).join("/");
+  const depth = /^src\/(core|node|tools)\//.test(file) ? 3 : 2;
+  const path = file.split("/").slice(0, -1).slice(0, depth).join("/");
   const contains = ({ path, core = ["."] }: Module): boolean =>
     core.some((part) => `${file}/`.startsWith(`${join(path, part)}/`));
   return (

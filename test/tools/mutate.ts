@@ -3,14 +3,14 @@ import { existsSync, globSync, mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../src/base/assert.ts";
+import { messageOf } from "../../src/core/base/assert.ts";
 import { coreFilesOf, coreModules, moduleOf, root, sourcesAt } from "./core.ts";
 import { offlineLauncher } from "./offline.ts";
 import { changedLines, type Lines, type Mutant, overlaps, sample } from "./selection.ts";
 import { git, mutantsOf, type Result, readResults, runMutants } from "./stryker.ts";
 
 const usage = `Choose the mutants with one or more of these:
-  FILES="src/raft/log.ts src/raft/step.ts:40-60"   files, lines or directories (default: the core)
+  FILES="src/core/raft/log.ts src/core/raft/step.ts:40-60"   files, lines or directories (default: the core)
   SINCE=main                                       the lines changed since a commit
   SAMPLE=300 SEED=7                                a random sample
   MUTANTS=name,name                                mutants that an earlier run printed

@@ -47,7 +47,7 @@ export function offlineLauncher(
 /** Whether a file chooses an object store's address, or passes on the settings that do. */
 function handlesObjectStores(file: string): boolean {
   return (
-    /^src\/(backup|settings|cli\/snapshot)\//.test(file) ||
+    /^src\/(node\/(backup|settings)|tools\/cli\/snapshot)\//.test(file) ||
     /\b(s3|aws)|S3|Aws|AWS|\/backup\//.test(readFileSync(join(root, file), "utf8"))
   );
 }

@@ -11,14 +11,14 @@ const at = (line, column, endLine, endColumn) => ({
 
 test("every file that is listed as the core exists", () => {
   const files = coreModules.flatMap(coreFilesOf);
-  expect(files).toContain("src/storage/log/segment.ts");
+  expect(files).toContain("src/node/storage/log/segment.ts");
   expect(files.filter((file) => !existsSync(file))).toEqual([]);
   expect(new Set(files).size).toBe(files.length);
 });
 
 test.each([
-  ["src/replica/snapshots/compaction.ts", "test/src/replica/*.test.ts"],
-  ["src/flow/semaphore.ts", "test/src/flow/**/*.test.ts"],
+  ["src/core/replica/snapshots/compaction.ts", "test/src/core/replica/*.test.ts"],
+  ["src/core/flow/semaphore.ts", "test/src/core/flow/**/*.test.ts"],
   ["api/authors.ts", "test/api/**/*.test.ts"],
   ["openapi/client/locks/hold.ts", "test/openapi/client/*.test.ts"],
   ["api/server.ts", "test/api/**/*.test.ts"],

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { eventually } from "../kit/until.ts";
 import { lacks } from "../programs.ts";
-import { startMinio } from "../src/backup/minio.ts";
-import { Site } from "../src/backup/site.ts";
-import { keyhold } from "../src/cli/command.ts";
+import { startMinio } from "../src/node/backup/minio.ts";
+import { Site } from "../src/node/backup/site.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 import { builtRelease } from "./releases.ts";
 
 const released = builtRelease().main;

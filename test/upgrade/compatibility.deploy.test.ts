@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../src/core/machine/versions.ts";
 import { projectRoot } from "../kit/project-root.ts";
 import { keyholdMain } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { endAll, keyhold, startDev } from "../src/cli/command.ts";
+import { endAll, keyhold, startDev } from "../src/tools/cli/command.ts";
 import { send } from "./fixture.ts";
 import { builtRelease } from "./releases.ts";
 import {

@@ -1,13 +1,13 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { storeIdOf } from "../../src/bootstrap/formation.ts";
-import { migrateDataDirectory } from "../../src/migration/migrate.ts";
-import { toNodeId } from "../../src/raft/types.ts";
-import { keyringOf, newKey } from "../../src/security/encryption.ts";
-import { openDataKeys } from "../../src/storage/data-keys.ts";
+import { toNodeId } from "../../src/core/raft/types.ts";
+import { storeIdOf } from "../../src/node/bootstrap/formation.ts";
+import { migrateDataDirectory } from "../../src/node/migration/migrate.ts";
+import { keyringOf, newKey } from "../../src/node/security/encryption.ts";
+import { openDataKeys } from "../../src/node/storage/data-keys.ts";
 import { canTrace, replacing, traceFiles } from "../kit/file-calls.ts";
 import { memoryDirectory } from "../kit/temporary-directory.ts";
-import { optionsFor } from "../src/storage/storage-options.ts";
+import { optionsFor } from "../src/node/storage/storage-options.ts";
 import { unpackFixture } from "./fixture.ts";
 
 test.runIf(canTrace)(

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../src/core/machine/versions.ts";
 import { mismatchesAfterPass } from "../cluster/state-checks.ts";
 import { freeBasePort } from "../kit/ports.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";

@@ -5,12 +5,12 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { clusterVersionSupported } from "../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../src/core/machine/versions.ts";
 import { mismatchesAfterPass } from "../cluster/state-checks.ts";
 import { temporaryDirectory } from "../kit/temporary-directory.ts";
 import { keyholdMain, type TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
-import { keyhold } from "../src/cli/command.ts";
+import { keyhold } from "../src/tools/cli/command.ts";
 import {
   type Fixture,
   firstWaiter,

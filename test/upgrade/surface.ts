@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { Command } from "commander";
 import ts from "typescript";
 import { parse } from "yaml";
-import { addConnectionFlags } from "../../src/cli/cluster/connection-flags.ts";
-import { subcommands } from "../../src/cli/subcommands.ts";
+import { addConnectionFlags } from "../../src/tools/cli/cluster/connection-flags.ts";
+import { subcommands } from "../../src/tools/cli/subcommands.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 
 type Fact = {

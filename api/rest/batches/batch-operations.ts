@@ -3,8 +3,8 @@
 
 import { socketOperations } from "../../../openapi/generated/operations.ts";
 import { problems } from "../../../openapi/generated/problems.ts";
-import { unreachable } from "../../../src/base/assert.ts";
-import { err, type Result } from "../../../src/base/result.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import { err, type Result } from "../../../src/core/base/result.ts";
 import {
   isRule,
   type Origin,
@@ -12,7 +12,7 @@ import {
   toFence,
   toRevision,
   type WriteOptions,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import type { Contract, Schemas } from "../../contract/contract.ts";
 import { keyError } from "../../contract/key-path.ts";
 import {

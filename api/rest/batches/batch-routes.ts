@@ -1,8 +1,8 @@
 // Runs many operations from one request, each with its own result. They start in the same
 // event-loop iteration, so they share one log write.
 
-import { err, ok, type Result } from "../../../src/base/result.ts";
-import { smallRequestBytesMax } from "../../../src/flow/net/read-throttle.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
+import { smallRequestBytesMax } from "../../../src/node/net/read-throttle.ts";
 import { conditionCheckOf } from "../../contract/conditions.ts";
 import { type Contract, hasLoneSurrogate, type Schemas } from "../../contract/contract.ts";
 import { parseParts } from "../../contract/json-text.ts";

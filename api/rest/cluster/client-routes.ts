@@ -1,7 +1,7 @@
 // `GET /v1/clients`. Each member lists its own connections, and the node that was called merges them.
-import { err, ok, type Result } from "../../../src/base/result.ts";
-import { Semaphore } from "../../../src/flow/limits.ts";
-import { type MemberStatus, type Scope, toRevision } from "../../../src/service/service.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
+import { Semaphore } from "../../../src/core/flow/limits.ts";
+import { type MemberStatus, type Scope, toRevision } from "../../../src/core/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";

@@ -1,5 +1,5 @@
 // Describes a connection to one caller of `GET /v1/clients`, and hides what that caller may not see.
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type AccessError,
   covers,
@@ -9,7 +9,7 @@ import {
   readable,
   type Scope,
   type WatchTarget,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import type { ListedConnection, ListedWatch } from "../../watch/connected-clients.ts";
 

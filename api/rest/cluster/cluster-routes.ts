@@ -1,4 +1,4 @@
-import { err, ok } from "../../../src/base/result.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
 import {
   type AccessError,
   type Caller,
@@ -6,7 +6,7 @@ import {
   type MembershipChange,
   type NodeStatus,
   toNodeId,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
 import type { ReplyOf } from "../../contract/contract.ts";
 import {

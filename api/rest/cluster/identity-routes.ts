@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type CommandBody,
   correctedGrant,
@@ -15,8 +15,8 @@ import {
   type TokenView,
   tokenText,
   type WriteOptions,
-} from "../../../src/service/service.ts";
-import { isoTime } from "../../../src/wire/shapes.ts";
+} from "../../../src/core/service/service.ts";
+import { isoTime } from "../../../src/core/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { parseItems } from "../../contract/fields.ts";

@@ -1,7 +1,7 @@
 // Forwards the requests that only the leader can run: membership changes and leadership transfers.
 import type { IncomingMessage } from "node:http";
-import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { NodeId } from "../../../src/service/service.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
+import type { NodeId } from "../../../src/core/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
 import type { OperationId } from "../../contract/contract.ts";
 import { forwardLoop, noLeaderProblem, outcomeUnknownProblem } from "../../contract/problem.ts";

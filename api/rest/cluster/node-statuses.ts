@@ -1,7 +1,7 @@
 // Collects the status of every member, for `GET /v1/cluster/nodes`.
 
-import { limitIn } from "../../../src/base/reached-limit.ts";
-import type { MemberStatus } from "../../../src/service/service.ts";
+import { limitIn } from "../../../src/core/base/reached-limit.ts";
+import type { MemberStatus } from "../../../src/core/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { clusterShape, expiringTokensShape, type NodeFacts } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";

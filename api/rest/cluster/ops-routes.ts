@@ -1,5 +1,5 @@
-import { err, ok } from "../../../src/base/result.ts";
-import { covers, type ReadinessCheck } from "../../../src/service/service.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import { covers, type ReadinessCheck } from "../../../src/core/service/service.ts";
 import { notReady } from "../../contract/problem.ts";
 import type { Diagnostics, RouteContext } from "../../http/context.ts";
 import { jsonHeaders } from "../../http/responder.ts";

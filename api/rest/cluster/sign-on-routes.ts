@@ -1,7 +1,7 @@
 // The open routes that the console and `keyhold login` use before they have a token. They follow
 // OAuth (RFC 6749) in their requests and errors.
-import { err, ok } from "../../../src/base/result.ts";
-import { LogThrottle } from "../../../src/flow/log-throttle.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import { LogThrottle } from "../../../src/core/flow/log-throttle.ts";
 import type { Problem } from "../../contract/problem.ts";
 import type { Reply } from "../../contract/reply.ts";
 import type { Diagnostics, RouteContext } from "../../http/context.ts";

@@ -3,8 +3,8 @@
 // A party that stops waiting sets the counter back to the start of its round, because it would count
 // twice if it came again. The parties that still wait find that in the key's history, and arrive
 // again. Subtracting only one would give two parties the same position.
-import { at } from "../../../src/base/assert.ts";
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   arrivalAt,
   barrierLeavingSinceVersion,
@@ -16,7 +16,7 @@ import {
   roundOf,
   toRevision,
   waitMsMax,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import {
   fail,

@@ -1,9 +1,9 @@
-import { ok, type Result } from "../../../src/base/result.ts";
+import { ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type CompoundCall,
   overridesAmong,
   type ServiceError,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { referenceWarnings } from "./reference-warnings.ts";
 
 /** What the proposer and the reviewer of these changes must know besides their diff. */

@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type ConfigEntry,
   type ConfigWritten,
@@ -13,7 +13,7 @@ import {
   toFence,
   toRevision,
   type WriteOptions,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { keyOf, leaseIdOf } from "../../contract/fields.ts";

@@ -1,4 +1,4 @@
-import type { Guard, Precondition, WriteOptions } from "../../../src/service/service.ts";
+import type { Guard, Precondition, WriteOptions } from "../../../src/core/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { commentOf, optionalLeaseIdOf } from "../../contract/fields.ts";
 import type { RouteContext } from "../../http/context.ts";

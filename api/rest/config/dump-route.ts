@@ -1,7 +1,7 @@
 // Streams the keys under a prefix at one revision, one per line. Only one page is in memory at a
 // time.
-import { err, ok } from "../../../src/base/result.ts";
-import type { WatchSnapshot } from "../../../src/service/service.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import type { WatchSnapshot } from "../../../src/core/service/service.ts";
 import type { BodyParts } from "../../contract/reply.ts";
 import { configEntryJson } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";

@@ -1,4 +1,4 @@
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type ConfigRecord,
   type KeyEvent,
@@ -6,8 +6,8 @@ import {
   type ReadOptions,
   toRevision,
   versionToRestore,
-} from "../../../src/service/service.ts";
-import { isoTime } from "../../../src/wire/shapes.ts";
+} from "../../../src/core/service/service.ts";
+import { isoTime } from "../../../src/core/wire/shapes.ts";
 import type { BodyOf } from "../../contract/contract.ts";
 import { decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { commentOf } from "../../contract/fields.ts";

@@ -1,5 +1,10 @@
-import { err, ok, type Result } from "../../../src/base/result.ts";
-import { type Caller, type Change, toRevision, type Watch } from "../../../src/service/service.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
+import {
+  type Caller,
+  type Change,
+  toRevision,
+  type Watch,
+} from "../../../src/core/service/service.ts";
 import { type Problem, tooManyOpen } from "../../contract/problem.ts";
 import type { RouteContext, Shutdown } from "../../http/context.ts";
 import type { AppResponse } from "../../http/native-classes.ts";

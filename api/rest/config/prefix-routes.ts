@@ -1,5 +1,5 @@
 import { endsWithSeparator } from "../../../openapi/client/config/separator.ts";
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   executePrefixDelete,
   type LastParts,
@@ -9,7 +9,7 @@ import {
   rollbackPrefix,
   toRevision,
   transactionWritesMax,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { keyOf } from "../../contract/fields.ts";
 import { overrideOf } from "../../contract/override.ts";
 import { invalidRequest, type Problem, tooLarge, withSubcode } from "../../contract/problem.ts";

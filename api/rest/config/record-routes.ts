@@ -1,5 +1,5 @@
 // The routes that read the records of change requests.
-import { err } from "../../../src/base/result.ts";
+import { err } from "../../../src/core/base/result.ts";
 import {
   type ChangeRequestDetail,
   listRecords,
@@ -7,8 +7,8 @@ import {
   type RecordSummary,
   readChangeRequestDetail,
   toRevision,
-} from "../../../src/service/service.ts";
-import { isoTime } from "../../../src/wire/shapes.ts";
+} from "../../../src/core/service/service.ts";
+import { isoTime } from "../../../src/core/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { badCursor, decodeCursor, encodeCursor } from "../../contract/cursor.ts";
 import { configEntryJson } from "../../contract/wire-format.ts";

@@ -2,7 +2,7 @@
 // say where a reference lets another key's value past them.
 
 import { referencesIn } from "../../../openapi/client/config/references.ts";
-import { ok, type Result } from "../../../src/base/result.ts";
+import { ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type CompoundCall,
   governs,
@@ -11,7 +11,7 @@ import {
   type ServiceError,
   schemaRoot,
   thisNode,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { valueKindOf } from "../../contract/headers.ts";
 
 type Value = { readonly key: string; readonly value: Uint8Array; readonly contentType: string };

@@ -1,14 +1,14 @@
 // Reads a value and replaces its references with the values that they name, all at one revision.
 
 import { resolveReferences } from "../../../openapi/client/config/references.ts";
-import { exactJson } from "../../../src/base/exact-json.ts";
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { exactJson } from "../../../src/core/base/exact-json.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   nameBytesMax,
   nameTextError,
   type ReadOptions,
   toRevision,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { valueKindOf } from "../../contract/headers.ts";
 import { parseParts } from "../../contract/json-text.ts";
 import { spelledBytesMax } from "../../contract/number-spelling.ts";

@@ -1,4 +1,4 @@
-import { err } from "../../../src/base/result.ts";
+import { err } from "../../../src/core/base/result.ts";
 import { keyOf, parseItems } from "../../contract/fields.ts";
 import { parseJson } from "../../contract/json-text.ts";
 import { noteSpelling } from "../../contract/number-spelling.ts";

@@ -1,11 +1,11 @@
 // Runs a transaction for its REST route or for a call on a socket.
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type Condition,
   toFence,
   type Write,
   type WriteOptions,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { keyOf, parseItems } from "../../contract/fields.ts";
 import { keyError } from "../../contract/key-path.ts";

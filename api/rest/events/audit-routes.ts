@@ -1,4 +1,4 @@
-import { err } from "../../../src/base/result.ts";
+import { err } from "../../../src/core/base/result.ts";
 import { badCursor, decodeCursor } from "../../contract/cursor.ts";
 import type { RouteContext } from "../../http/context.ts";
 import {

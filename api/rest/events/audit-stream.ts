@@ -1,9 +1,9 @@
 // Streams the audit log as server-sent events, oldest first. Audit records have no revision and
 // bypass the watch hub, so the stream polls this node's state. Each poll checks the caller's
 // permissions, and that the node is current.
-import { err, ok, type Result } from "../../../src/base/result.ts";
-import type { AuditView, Caller, ServiceError } from "../../../src/service/service.ts";
-import { isoTime } from "../../../src/wire/shapes.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
+import type { AuditView, Caller, ServiceError } from "../../../src/core/service/service.ts";
+import { isoTime } from "../../../src/core/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import type { BodyStream } from "../../contract/reply.ts";

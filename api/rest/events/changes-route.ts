@@ -1,13 +1,13 @@
 // Watches as server-sent events, for clients that have only HTTP.
 
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type ChangeBatch,
   type Revision,
   toRevision,
   type Watch,
   type WatchTarget,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import type { Contract } from "../../contract/contract.ts";
 import { invalidRequest, type Problem, tooManyOpen } from "../../contract/problem.ts";
 import type { BodyStream } from "../../contract/reply.ts";

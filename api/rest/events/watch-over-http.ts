@@ -1,7 +1,7 @@
 // One watch of the Socket.IO protocol as server-sent events, for clients that cannot open a
 // WebSocket. It is a session like any other, whose connection is an HTTP response.
-import { ok } from "../../../src/base/result.ts";
-import { ByteBudget } from "../../../src/flow/limits.ts";
+import { ok } from "../../../src/core/base/result.ts";
+import { ByteBudget } from "../../../src/core/flow/limits.ts";
 import type { BodyStream } from "../../contract/reply.ts";
 import { onOneLine } from "../../contract/watch.ts";
 import { fail } from "../../operations/handler.ts";

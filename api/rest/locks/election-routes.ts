@@ -1,8 +1,8 @@
 // Elections and groups are locks, and have the same guarantees. A leader holds the election's lock,
 // and a member holds a lock under the group's prefix. Their value is the owner of the hold.
-import type { Result } from "../../../src/base/result.ts";
-import { type LockView, waitMsMax } from "../../../src/service/service.ts";
-import { remaining } from "../../../src/wire/shapes.ts";
+import type { Result } from "../../../src/core/base/result.ts";
+import { type LockView, waitMsMax } from "../../../src/core/service/service.ts";
+import { remaining } from "../../../src/core/wire/shapes.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { keyOf } from "../../contract/fields.ts";

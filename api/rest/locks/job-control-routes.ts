@@ -1,6 +1,6 @@
 // The routes with which an operator acts on a job. All of them are audited.
-import { ok, type Result } from "../../../src/base/result.ts";
-import type { JobControl, WriteOptions } from "../../../src/service/service.ts";
+import { ok, type Result } from "../../../src/core/base/result.ts";
+import type { JobControl, WriteOptions } from "../../../src/core/service/service.ts";
 import { commentOf, ownerOf } from "../../contract/fields.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { pauseShape, runShape } from "../../contract/wire-format.ts";

@@ -1,12 +1,12 @@
 import { maskedUrlsIn } from "../../../openapi/client/base/masked-url.ts";
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import {
   type JobSchedule,
   jobErrorOf,
   type ReadOptions,
   type RetryTerms,
   toFence,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { ownerOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";

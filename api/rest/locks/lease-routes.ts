@@ -1,7 +1,7 @@
-import { at } from "../../../src/base/assert.ts";
-import { ok } from "../../../src/base/result.ts";
-import type { LeaseView, WriteOptions } from "../../../src/service/service.ts";
-import { leaseShape } from "../../../src/wire/shapes.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import { ok } from "../../../src/core/base/result.ts";
+import type { LeaseView, WriteOptions } from "../../../src/core/service/service.ts";
+import { leaseShape } from "../../../src/core/wire/shapes.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { allLeaseIds, leaseIdOf, ownerOf } from "../../contract/fields.ts";

@@ -1,5 +1,5 @@
-import { toFence, waitersShownMax } from "../../../src/service/service.ts";
-import { lockShape } from "../../../src/wire/shapes.ts";
+import { toFence, waitersShownMax } from "../../../src/core/service/service.ts";
+import { lockShape } from "../../../src/core/wire/shapes.ts";
 import { decodeCursor } from "../../contract/cursor.ts";
 import { commentOf, ownerOf } from "../../contract/fields.ts";
 import { originOf } from "../../http/request-headers.ts";

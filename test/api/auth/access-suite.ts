@@ -5,8 +5,8 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createContract, type OperationId } from "../../../api/contract/contract.ts";
 import { document } from "../../../openapi/generated/document.ts";
-import { parseGrant } from "../../../src/isomorphic/access/permission-syntax.ts";
-import type { Grant } from "../../../src/service/service.ts";
+import type { Grant } from "../../../src/core/service/service.ts";
+import { parseGrant } from "../../../src/tools/shared/access/permission-syntax.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { voidTokens } from "../../kit/api/invalid-tokens.ts";
 import { samples } from "../../kit/api/samples.ts";

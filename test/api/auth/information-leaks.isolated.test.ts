@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
-import { viewOf } from "../../../src/isomorphic/doctor/view.ts";
+import { viewOf } from "../../../src/tools/shared/doctor/view.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { send } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";

@@ -1,7 +1,7 @@
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { JwtConnections } from "../../../api/auth/jwt-connections.ts";
-import { err, ok } from "../../../src/base/result.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
 
 test.each([
   ["unauthenticated", 9, true],

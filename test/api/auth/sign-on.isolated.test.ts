@@ -1,10 +1,10 @@
-/** Whom a JWT stands for with single sign-on. test/api/ui has the flows against a real provider. */
+/** Whom a JWT stands for with single sign-on. test/src/tools/console has the flows against a real provider. */
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../openapi/client/index.ts";
-import { JwtVerifier } from "../../../src/security/jwt/verifier.ts";
+import { JwtVerifier } from "../../../src/node/security/jwt/verifier.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { send } from "../../kit/api/harness.ts";
-import { newProvider, provider, rules, signOnRules } from "../../src/security/jwt/provider.ts";
+import { newProvider, provider, rules, signOnRules } from "../../src/node/security/jwt/provider.ts";
 
 const ci = newProvider("one");
 const ciRules = {

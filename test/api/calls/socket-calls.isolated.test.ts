@@ -5,7 +5,7 @@ import { type StartOptions, send, type TestApi } from "../../kit/api/harness.ts"
 import { testLimits } from "../../kit/api/limits.ts";
 import { atEachPosition } from "../../kit/api/positions.ts";
 import { until } from "../../kit/until.ts";
-import { certificateOf, lab, replaceable } from "../../src/security/tls/lab.ts";
+import { certificateOf, lab, replaceable } from "../../src/node/security/tls/lab.ts";
 import { useWatchApi } from "../watch/watch-fixture.ts";
 
 const shared = useWatchApi();

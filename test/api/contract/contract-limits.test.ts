@@ -7,12 +7,12 @@ import { batchBytesMax } from "../../../api/limits/work-queues.ts";
 import { batchOperationsMax } from "../../../api/rest/batches/batch-routes.ts";
 import { targetsMax, watchIdLengthMax } from "../../../api/watch/watch-opening.ts";
 import { document } from "../../../openapi/generated/document.ts";
-import * as machine from "../../../src/machine/limits.ts";
-import { rowsPerPageMax } from "../../../src/machine/reads/pages.ts";
-import { waitersShownMax } from "../../../src/machine/reads/views.ts";
-import { addressLengthMax } from "../../../src/raft/limits.ts";
-import { nodeIdPattern } from "../../../src/raft/types.ts";
-import { options } from "../../../src/settings/options.ts";
+import * as machine from "../../../src/core/machine/limits.ts";
+import { rowsPerPageMax } from "../../../src/core/machine/reads/pages.ts";
+import { waitersShownMax } from "../../../src/core/machine/reads/views.ts";
+import { addressLengthMax } from "../../../src/core/raft/limits.ts";
+import { nodeIdPattern } from "../../../src/core/raft/types.ts";
+import { options } from "../../../src/node/settings/options.ts";
 import { testLimits } from "../../kit/api/limits.ts";
 
 const text = readFileSync(new URL("../../../openapi/keyhold.yaml", import.meta.url), "utf8");
@@ -226,7 +226,7 @@ test.each(cases)("%s has the same limit in the spec and in the code", (_, inDocu
 
 test.each([
   ["openapi/client/connection/batches.ts", `const operationsMax = ${batchOperationsMax};`],
-  ["src/cli/commands/lock.ts", `integer(1, ${machine.holdersMax})`],
+  ["src/tools/cli/commands/lock.ts", `integer(1, ${machine.holdersMax})`],
 ])("%s, which cannot import the service, has a correct copy of its limit", (path, line) => {
   expect(readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8")).toContain(line);
 });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import * as jsonText from "../../../api/contract/json-text.ts";
-import { exactJson, jsonAsWritten } from "../../../src/base/exact-json.ts";
-import { Semaphore } from "../../../src/flow/limits.ts";
+import { exactJson, jsonAsWritten } from "../../../src/core/base/exact-json.ts";
+import { Semaphore } from "../../../src/core/flow/limits.ts";
 import { callsOf, outcomeOf } from "../../kit/api/calls.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { callEtcd, startEtcdApi } from "../etcd/etcd-calls.ts";

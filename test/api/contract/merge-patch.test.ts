@@ -1,7 +1,7 @@
 // Compares the in-place merge with the algorithm of RFC 7396.
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { mergePatch } from "../../../src/base/merge-patch.ts";
+import { mergePatch } from "../../../src/core/base/merge-patch.ts";
 
 const isObject = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value);

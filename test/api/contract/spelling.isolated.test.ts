@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../../src/core/machine/versions.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";
 

@@ -2,7 +2,7 @@
 // given the revision at which to resume.
 import { request } from "node:http";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { toRevision } from "../../../src/service/service.ts";
+import { toRevision } from "../../../src/core/service/service.ts";
 import { startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { send, type TestApi } from "../../kit/api/harness.ts";
 import { transcript } from "../../kit/transcript.ts";

@@ -5,8 +5,8 @@ import { connect as connectPlain } from "node:net";
 import { connect, type SecureVersion } from "node:tls";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
-import { createAuthority, issue } from "../../../src/security/ca/issuer.ts";
-import type { Credentials } from "../../../src/security/tls/credentials.ts";
+import { createAuthority, issue } from "../../../src/node/security/ca/issuer.ts";
+import type { Credentials } from "../../../src/node/security/tls/credentials.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { startApi, type TestApi } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";
@@ -20,7 +20,7 @@ import {
   lab,
   replaceable,
   valid,
-} from "../../src/security/tls/lab.ts";
+} from "../../src/node/security/tls/lab.ts";
 
 type Told = { readonly status: number; readonly text: string };
 

@@ -2,8 +2,8 @@ import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
 import { BodyWriter } from "../../../api/limits/body-writer.ts";
-import { ok } from "../../../src/base/result.ts";
-import { Scheduler } from "../../../src/flow/scheduler.ts";
+import { ok } from "../../../src/core/base/result.ts";
+import { Scheduler } from "../../../src/core/flow/scheduler.ts";
 import { testLimits } from "../../kit/api/limits.ts";
 
 test("streams that become ready together are served one slice per iteration", () => {

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createBulkQueue, startDeadline } from "../../../api/limits/work-queues.ts";
-import { manualScheduler } from "../../src/flow/manual-scheduler.ts";
+import { manualScheduler } from "../../src/core/flow/manual-scheduler.ts";
 
 function setUp() {
   const manual = manualScheduler();

@@ -4,13 +4,13 @@ import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ConnectionLimiter } from "../../../api/limits/connection-limiter.ts";
-import { Newcomers } from "../../../src/flow/net/newcomers.ts";
+import { Newcomers } from "../../../src/node/net/newcomers.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
 import { type StartOptions, send, startApi } from "../../kit/api/harness.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
 import { until } from "../../kit/until.ts";
-import { manualScheduler } from "../../src/flow/manual-scheduler.ts";
-import { certificateOf, clientHello, lab, replaceable } from "../../src/security/tls/lab.ts";
+import { manualScheduler } from "../../src/core/flow/manual-scheduler.ts";
+import { certificateOf, clientHello, lab, replaceable } from "../../src/node/security/tls/lab.ts";
 import { configUnder, handshakeWith, websocketHeaders } from "../watch/watch-fixture.ts";
 
 const tls = {

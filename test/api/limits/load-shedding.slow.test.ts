@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { LoadShedding } from "../../../api/limits/load-shedding.ts";
+import { anyone } from "../../../src/core/service/service.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
-import { anyone } from "../../../src/service/service.ts";
 import { send, startApi } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";
 import { Scheduler } from "../../simulation/world/scheduler.ts";

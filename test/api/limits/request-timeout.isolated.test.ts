@@ -1,8 +1,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { requestTimeoutOf, respondWithinMs } from "../../../api/limits/request-timeout.ts";
-import { ok } from "../../../src/base/result.ts";
-import { anyone } from "../../../src/service/service.ts";
+import { ok } from "../../../src/core/base/result.ts";
+import { anyone } from "../../../src/core/service/service.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 
 let single: TestApi;

@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { RateLimiter } from "../../../api/limits/rate-limiter.ts";
 import { executeForHolder } from "../../../api/operations/holder-writes.ts";
-import { anyone, type Caller } from "../../../src/service/service.ts";
+import { anyone, type Caller } from "../../../src/core/service/service.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import type { Method } from "../../kit/api/harness.ts";
 import { testLimits } from "../../kit/api/limits.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
-import { make } from "../../src/machine/machine-fixture.ts";
-import { NodeCluster } from "../../src/service/node-cluster.ts";
+import { make } from "../../src/core/machine/machine-fixture.ts";
+import { NodeCluster } from "../../src/core/service/node-cluster.ts";
 
 let api: GuardedApi;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 // The response of every operation when the cluster or the node fails.
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { OperationId } from "../../../api/contract/contract.ts";
-import { parseLeaseId, toRevision, toTicket } from "../../../src/service/service.ts";
+import { parseLeaseId, toRevision, toTicket } from "../../../src/core/service/service.ts";
 import { ownApi } from "../../kit/api/call-client.ts";
 import { responsesDocumented } from "../../kit/api/contract-recorder.ts";
 import type { Fault } from "../../kit/api/faulty-service.ts";

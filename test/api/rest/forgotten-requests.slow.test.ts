@@ -5,8 +5,8 @@ import { createClient } from "../../../openapi/client/index.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 
 const requestsMax = 20;
-vi.mock("../../../src/machine/limits.ts", async (original) => ({
-  ...(await original<typeof import("../../../src/machine/limits.ts")>()),
+vi.mock("../../../src/core/machine/limits.ts", async (original) => ({
+  ...(await original<typeof import("../../../src/core/machine/limits.ts")>()),
   requestsMax: 20,
 }));
 

@@ -3,7 +3,7 @@ import { connect, createServer, type Socket } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import type { InboundLimits } from "../../../api/limits/defaults.ts";
 import { InboundBackpressure } from "../../../api/watch/inbound.ts";
-import { ByteBudget } from "../../../src/flow/limits.ts";
+import { ByteBudget } from "../../../src/core/flow/limits.ts";
 import { startApi } from "../../kit/api/harness.ts";
 import { until } from "../../kit/until.ts";
 

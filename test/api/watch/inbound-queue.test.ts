@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { InboundBacklog, InboundQueue } from "../../../api/watch/inbound.ts";
-import { ByteBudget } from "../../../src/flow/limits.ts";
-import { manualScheduler } from "../../src/flow/manual-scheduler.ts";
+import { ByteBudget } from "../../../src/core/flow/limits.ts";
+import { manualScheduler } from "../../src/core/flow/manual-scheduler.ts";
 
 function setUp() {
   const manual = manualScheduler();

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { LockNotices } from "../../../api/watch/lock-notices.ts";
-import { ok } from "../../../src/base/result.ts";
-import { anyone } from "../../../src/service/service.ts";
+import { ok } from "../../../src/core/base/result.ts";
+import { anyone } from "../../../src/core/service/service.ts";
 
 function start(...leaseIds) {
   const [living, tasks, sent] = [new Set(leaseIds), [], []];

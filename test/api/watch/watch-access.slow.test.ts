@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 import { type GuardedApi, sendAs, startGuardedApi } from "../../kit/api/guarded-api.ts";
 import { voidTokens } from "../../kit/api/invalid-tokens.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";
-import { newProvider, newVerifier, provider } from "../../src/security/jwt/provider.ts";
+import { newProvider, newVerifier, provider } from "../../src/node/security/jwt/provider.ts";
 import { handshakeWith, websocketHeaders } from "./watch-fixture.ts";
 
 let api: GuardedApi;

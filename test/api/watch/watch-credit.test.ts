@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { SharedTail } from "../../../api/watch/frames.ts";
 import { SocketWriter } from "../../../api/watch/socket-writer.ts";
 import { WatchCredit } from "../../../api/watch/watch-credit.ts";
-import { ByteBudget } from "../../../src/flow/limits.ts";
+import { ByteBudget } from "../../../src/core/flow/limits.ts";
 
 test("messages of many watches share one write, and precede later messages", () => {
   const writes: string[] = [];

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createWatchEncoder } from "../../../api/watch/watch-encoder.ts";
-import { toRevision } from "../../../src/machine/types.ts";
+import { toRevision } from "../../../src/core/machine/types.ts";
 
 const mebibyte = 1024 * 1024;
 const targets = { id: 1, targets: [] };

@@ -1,5 +1,5 @@
 import { assert, expect, test } from "vitest";
-import { thisNode } from "../../../src/machine/caller.ts";
+import { thisNode } from "../../../src/core/machine/caller.ts";
 import { callsOf, holdIn } from "../../kit/api/calls.ts";
 import { useWatchApi } from "./watch-fixture.ts";
 

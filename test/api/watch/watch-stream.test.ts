@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { SharedTail } from "../../../api/watch/frames.ts";
 import { WatchStream } from "../../../api/watch/watch-stream.ts";
-import { ok } from "../../../src/base/result.ts";
+import { ok } from "../../../src/core/base/result.ts";
 import { testLimits } from "../../kit/api/limits.ts";
 
 /** A stream with heartbeats, synced at time 0. Each step reads one revision. */

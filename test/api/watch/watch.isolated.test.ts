@@ -1,6 +1,6 @@
 import { connect } from "node:net";
 import { describe, expect, test } from "vitest";
-import { toRevision } from "../../../src/service/service.ts";
+import { toRevision } from "../../../src/core/service/service.ts";
 import { ownApi } from "../../kit/api/call-client.ts";
 import { send, startApi, type TestApi } from "../../kit/api/harness.ts";
 import { WatchClient } from "../../kit/api/watch-client.ts";

@@ -1,8 +1,8 @@
 /** The operations through each client library on Node.js. `etcd-load.go` must do the same work. */
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
-import { at } from "../../../src/base/assert.ts";
-import { lab } from "../../src/security/tls/lab.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import type { Operation } from "../closed-loop.ts";
 import { loadPackage } from "../compare/tools.ts";
 import { HttpClient } from "../http-client.ts";

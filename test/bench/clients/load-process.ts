@@ -1,6 +1,6 @@
 /** Keeps the clients of one library open. Reads a turn from each line, and prints its `Outcome`. */
 import { createInterface } from "node:readline";
-import { at, messageOf } from "../../../src/base/assert.ts";
+import { at, messageOf } from "../../../src/core/base/assert.ts";
 import { libraries } from "./libraries.ts";
 import { shape } from "./rows.ts";
 

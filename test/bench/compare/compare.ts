@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { keyNames } from "../key-names.ts";
 import { describeMachine } from "./machine.ts";
 import { withHealth } from "./node-health.ts";

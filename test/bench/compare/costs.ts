@@ -1,7 +1,7 @@
 /** Measures the costs that a cluster has all day: when idle, for idle leases, and large values. */
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { cpuClockOf } from "../cpu-clock.ts";
 import { HttpClient } from "../http-client.ts";
 import { expectOk } from "../work.ts";

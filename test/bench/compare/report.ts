@@ -1,5 +1,5 @@
 /** Builds the comparison table: medians over the rounds, and which system is ahead. */
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { type Measured, type Row, type Side, sides } from "./rows.ts";
 
 /** One row, measured once on one system. */

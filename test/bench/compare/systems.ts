@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { mkdirSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { freePorts } from "../../kit/ports.ts";
 import type { SlowNetwork } from "../../kit/slow-network.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";

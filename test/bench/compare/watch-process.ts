@@ -3,7 +3,7 @@
  * a marker in the text and decode nothing.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { until } from "../../kit/until.ts";
 import { percentile } from "../closed-loop.ts";
 import { plainClient } from "./plain-client.ts";

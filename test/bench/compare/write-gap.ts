@@ -2,7 +2,7 @@
  * Measures the time from killing the leader until the first write sent afterwards is acknowledged.
  * Writes to the other nodes continue throughout.
  */
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { until } from "../../kit/until.ts";
 import { percentile } from "../closed-loop.ts";
 import { plainClient } from "./plain-client.ts";

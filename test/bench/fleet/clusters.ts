@@ -10,10 +10,10 @@ import {
   pagesOf,
   unwrap,
 } from "../../../openapi/client/index.ts";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { TestCluster } from "../../kit/test-cluster.ts";
 import { until } from "../../kit/until.ts";
-import { lab } from "../../src/security/tls/lab.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import { EtcdClient } from "../compare/etcd-client.ts";
 import { Decoded } from "../compare/protobuf.ts";
 import { type SystemNode, startSystem, systemNode } from "../compare/systems.ts";

@@ -5,7 +5,7 @@
  */
 import { randomInt } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { EtcdClient, endOf } from "../compare/etcd-client.ts";
 import type { Stream } from "../compare/grpc-client.ts";
 import { Decoded, encode } from "../compare/protobuf.ts";

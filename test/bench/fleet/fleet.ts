@@ -6,7 +6,7 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { until } from "../../kit/until.ts";
-import { lab } from "../../src/security/tls/lab.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import type { SystemNode } from "../compare/systems.ts";
 import { type ClusterOptions, type FleetCluster, startEtcd, startKeyhold } from "./clusters.ts";
 import { Generators } from "./generators.ts";

@@ -5,7 +5,7 @@
  */
 import { createInterface } from "node:readline";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { loadSdk, onConnection } from "../sdk-probe.ts";
 import type { Plan } from "./generator.ts";
 import type { Counters } from "./timeline.ts";

@@ -2,12 +2,12 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { withSemiSpaceLimit } from "../../../src/cli/dev/node-options.ts";
+import { withSemiSpaceLimit } from "../../../src/tools/cli/dev/node-options.ts";
 import { testPeerSecret } from "../../kit/test-cluster.ts";
 import { keyholdMain } from "../../kit/test-node.ts";
 import { get } from "../../kit/tls-files.ts";
 import { until } from "../../kit/until.ts";
-import { certificateOf } from "../../src/security/tls/lab.ts";
+import { certificateOf } from "../../src/node/security/tls/lab.ts";
 import { NativeNode } from "../compare/native-node.ts";
 import {
   etcdArguments,

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { get } from "../../kit/tls-files.ts";
-import { lab } from "../../src/security/tls/lab.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import type { SystemNode } from "../compare/systems.ts";
 import { provideSystems } from "../compare/tools.ts";
 import { startCluster } from "./cluster.ts";

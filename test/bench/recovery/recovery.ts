@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { lab } from "../../src/security/tls/lab.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import { describeMachine } from "../compare/machine.ts";
 import type { System } from "../compare/systems.ts";
 import { provideSystems, versionsOf } from "../compare/tools.ts";

@@ -1,5 +1,5 @@
 /** Judges a run from its samples, which are one second apart. */
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 
 /** What the load generator prints ten times a second, as a line of JSON. All count from its start. */
 export type Counters = {

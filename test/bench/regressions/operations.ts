@@ -1,7 +1,7 @@
 /** The calls that the programs repeat. They use only what the SDK of 0.5.0 has. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { KeyholdClient } from "../../../openapi/client/index.ts";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 
 type Outcome = { readonly ok: boolean; readonly error?: { readonly code: string } };
 type Operation = (client: KeyholdClient, name: string, number: number) => Promise<Outcome>;

@@ -1,6 +1,6 @@
 /** The pause, the kill and the surge of the recovery benchmark, under a load that rises. */
 import { setTimeout as delay } from "node:timers/promises";
-import { lab } from "../../src/security/tls/lab.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import { generatorCommand, LoadGenerator } from "../recovery/generator.ts";
 import { type Stage, signalAll, ttlSeconds, twoCores, untilNormal } from "../recovery/recovery.ts";
 import { windowSeconds } from "../recovery/timeline.ts";

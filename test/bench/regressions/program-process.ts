@@ -4,7 +4,7 @@
  */
 import { writeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { loadSdk, onConnection } from "../sdk-probe.ts";
 import { operations } from "./operations.ts";
 import type { Plan, Progress } from "./program.ts";

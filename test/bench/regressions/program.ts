@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as delay } from "node:timers/promises";
-import { lab } from "../../src/security/tls/lab.ts";
+import { lab } from "../../src/node/security/tls/lab.ts";
 import { twoCores } from "../recovery/recovery.ts";
 import { type OperationName, shortTtlMs } from "./operations.ts";
 import type { Site } from "./site.ts";

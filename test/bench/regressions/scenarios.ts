@@ -1,6 +1,6 @@
 /** The programs with a fixed load, and the faults that some of them meet. */
 import { setTimeout as delay } from "node:timers/promises";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { get } from "../../kit/tls-files.ts";
 import { until } from "../../kit/until.ts";
 import type { System } from "../compare/systems.ts";

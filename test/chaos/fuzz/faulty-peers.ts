@@ -3,12 +3,12 @@
  * cluster amid its real traffic, from a member or from an unknown ID.
  */
 import type { Buffer } from "node:buffer";
-import { at } from "../../../src/base/assert.ts";
-import { MalformedBytes } from "../../../src/bytes/cursor.ts";
-import { decodeMessage } from "../../../src/codec/message-codec.ts";
-import { type Message, type NodeId, toNodeId } from "../../../src/raft/types.ts";
-import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
-import { DriverCluster, type Machine } from "../../src/replica/driver-cluster.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import { MalformedBytes } from "../../../src/core/bytes/cursor.ts";
+import { decodeMessage } from "../../../src/core/codec/message-codec.ts";
+import { type Message, type NodeId, toNodeId } from "../../../src/core/raft/types.ts";
+import { encodeMessage, frameHeaderBytes } from "../../../src/node/transport/frame.ts";
+import { DriverCluster, type Machine } from "../../src/core/replica/driver-cluster.ts";
 import { mutated, seededRandom, withMutatedFields } from "./frames.ts";
 
 /** The outcomes of the mutated frames. */

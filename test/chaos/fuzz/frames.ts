@@ -3,16 +3,16 @@
  * inserts boundary values. The same seed produces the same frames.
  */
 import { Buffer } from "node:buffer";
-import { InvariantViolation } from "../../../src/base/assert.ts";
+import { InvariantViolation } from "../../../src/core/base/assert.ts";
 import {
   createWriter,
   integerBytesMax,
   putInteger,
   writtenBytes,
-} from "../../../src/bytes/cursor.ts";
-import { decodeMessage } from "../../../src/codec/message-codec.ts";
-import type { Message } from "../../../src/raft/types.ts";
-import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
+} from "../../../src/core/bytes/cursor.ts";
+import { decodeMessage } from "../../../src/core/codec/message-codec.ts";
+import type { Message } from "../../../src/core/raft/types.ts";
+import { encodeMessage, frameHeaderBytes } from "../../../src/node/transport/frame.ts";
 
 /** A seeded generator in [0, 1), using mulberry32. */
 export function seededRandom(seed: number): () => number {

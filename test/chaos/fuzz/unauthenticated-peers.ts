@@ -4,10 +4,10 @@
  */
 import { Buffer } from "node:buffer";
 import { connect } from "node:net";
-import { encodeMessage } from "../../../src/transport/frame.ts";
-import { streamPath } from "../../../src/transport/handshake.ts";
-import { numbered, openRecorded } from "../../src/transport/http-harness.ts";
-import { provenHeaders, rawHeaders } from "../../src/transport/raw-peer.ts";
+import { encodeMessage } from "../../../src/node/transport/frame.ts";
+import { streamPath } from "../../../src/node/transport/handshake.ts";
+import { numbered, openRecorded } from "../../src/node/transport/http-harness.ts";
+import { provenHeaders, rawHeaders } from "../../src/node/transport/raw-peer.ts";
 import { mutated, seededRandom } from "./frames.ts";
 
 /** The outcomes of the calls. `messagesReceived` must stay 0. */

@@ -9,12 +9,12 @@
 import { randomInt } from "node:crypto";
 import fs, { constants, writeSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
-import { at, messageOf } from "../../../src/base/assert.ts";
-import { toNodeId } from "../../../src/raft/types.ts";
-import type { LogWrite } from "../../../src/replica/ports.ts";
-import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
+import { at, messageOf } from "../../../src/core/base/assert.ts";
+import { toNodeId } from "../../../src/core/raft/types.ts";
+import type { LogWrite } from "../../../src/core/replica/ports.ts";
+import { LmdbStorage } from "../../../src/node/storage/lmdb-storage.ts";
 import { baseAt, logWrite } from "../../contracts/entries.ts";
-import { optionsFor } from "../../src/storage/storage-options.ts";
+import { optionsFor } from "../../src/node/storage/storage-options.ts";
 import {
   entryOf,
   type LogState,

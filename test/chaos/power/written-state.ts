@@ -3,12 +3,12 @@
  * and row is derived from its number, so that corruption is detectable.
  */
 import { isDeepStrictEqual } from "node:util";
-import { assert } from "../../../src/base/assert.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableWrite } from "../../../src/machine/state/tables.ts";
-import { type Entry, type HardState, toLogIndex, toTerm } from "../../../src/raft/types.ts";
-import type { LogWrite } from "../../../src/replica/ports.ts";
-import type { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { TableWrite } from "../../../src/core/machine/state/tables.ts";
+import { type Entry, type HardState, toLogIndex, toTerm } from "../../../src/core/raft/types.ts";
+import type { LogWrite } from "../../../src/core/replica/ports.ts";
+import type { LmdbStorage } from "../../../src/node/storage/lmdb-storage.ts";
 import { appliedAt, baseAt, command } from "../../contracts/entries.ts";
 
 /** The vote, and the terms of the entries after `base`. */

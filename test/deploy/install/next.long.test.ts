@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { freePorts } from "../../kit/ports.ts";
 import { projectRoot } from "../../kit/project-root.ts";
-import { Running, startDev } from "../../src/cli/command.ts";
+import { Running, startDev } from "../../src/tools/cli/command.ts";
 import { cleanUp, emptyProject, installTimeoutMs, npm, run } from "./project.ts";
 
 afterEach(cleanUp);

@@ -17,7 +17,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect } from "vitest";
 import { projectRoot } from "../../kit/project-root.ts";
-import { endAll, Running, startDev } from "../../src/cli/command.ts";
+import { endAll, Running, startDev } from "../../src/tools/cli/command.ts";
 
 /** For a test or hook that downloads packages. */
 export const installTimeoutMs = 600_000;

@@ -13,12 +13,12 @@ import type { Duplex } from "node:stream";
 import { promisify } from "node:util";
 import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { hasBrowser } from "../../api/ui/browser.ts";
 import { readPage } from "../../docs/pages.ts";
 import { freePorts } from "../../kit/ports.ts";
 import { projectRoot } from "../../kit/project-root.ts";
 import { lacks, program } from "../../programs.ts";
-import { Running, startDev } from "../../src/cli/command.ts";
+import { Running, startDev } from "../../src/tools/cli/command.ts";
+import { hasBrowser } from "../../src/tools/console/browser.ts";
 import { artifacts } from "../artifacts.ts";
 import {
   cleanUp,

@@ -2,9 +2,9 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { startBrowser } from "../../api/ui/browser.ts";
 import { projectRoot } from "../../kit/project-root.ts";
 import { until } from "../../kit/until.ts";
+import { startBrowser } from "../../src/tools/console/browser.ts";
 
 /** The copy of Vite that vitest depends on. */
 const vite = join(projectRoot(), "node_modules/vite/bin/vite.js");

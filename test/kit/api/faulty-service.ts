@@ -1,5 +1,5 @@
 // Wraps a service to inject the failures that a single healthy node cannot produce.
-import { err, ok, type Result } from "../../../src/base/result.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
 import type {
   KeyholdService,
   LeadershipTransferResult,
@@ -10,7 +10,7 @@ import type {
   Watch,
   WatchOpenError,
   WatchOptions,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import { testLimits } from "./limits.ts";
 
 /** A service error to return, or an exception to throw. */

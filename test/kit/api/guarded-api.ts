@@ -1,5 +1,5 @@
-import { digestOf, type Grant, thisNode, tokenText } from "../../../src/service/service.ts";
-import { newVerifier } from "../../src/security/jwt/provider.ts";
+import { digestOf, type Grant, thisNode, tokenText } from "../../../src/core/service/service.ts";
+import { newVerifier } from "../../src/node/security/jwt/provider.ts";
 import { type Answer, type StartOptions, send, startApi, type TestApi } from "./harness.ts";
 import type { Sample } from "./samples.ts";
 

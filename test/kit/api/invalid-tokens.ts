@@ -1,7 +1,7 @@
 // Every kind of invalid token, for requests and sockets.
 import { expect } from "vitest";
-import { digestOf, thisNode, tokenText } from "../../../src/service/service.ts";
-import { newProvider, provider } from "../../src/security/jwt/provider.ts";
+import { digestOf, thisNode, tokenText } from "../../../src/core/service/service.ts";
+import { newProvider, provider } from "../../src/node/security/jwt/provider.ts";
 import { type GuardedApi, sendAs } from "./guarded-api.ts";
 import { samples } from "./samples.ts";
 

@@ -1,5 +1,5 @@
 import { type ApiLimits, defaultApiLimits } from "../../../api/limits/defaults.ts";
-import { options } from "../../../src/settings/options.ts";
+import { options } from "../../../src/node/settings/options.ts";
 
 /** The API limits of a node with default options. Spread it to override a limit. */
 export const testLimits: ApiLimits = {

@@ -3,21 +3,21 @@
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { at } from "../../../src/base/assert.ts";
-import { metaKey } from "../../../src/machine/state/keys.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import { metaKey } from "../../../src/core/machine/state/keys.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import { clusterVersionSupported } from "../../../src/core/machine/versions.ts";
 import {
   type Membership,
   type NodeId,
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../../src/raft/types.ts";
-import { SchemaProcess } from "../../../src/schemas/schema-process.ts";
+} from "../../../src/core/raft/types.ts";
+import { KeyholdNode } from "../../../src/core/service/node.ts";
+import { SchemaProcess } from "../../../src/node/schemas/schema-process.ts";
+import { LmdbStorage } from "../../../src/node/storage/lmdb-storage.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
-import { KeyholdNode } from "../../../src/service/node.ts";
-import { LmdbStorage } from "../../../src/storage/lmdb-storage.ts";
 import { memoryParent } from "../memory-parent.ts";
 
 /** A production node in its own data directory, which `stop` removes. */

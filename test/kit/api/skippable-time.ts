@@ -1,4 +1,4 @@
-import type { Timers } from "../../../src/replica/ports.ts";
+import type { Timers } from "../../../src/core/replica/ports.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
 
 /** A monotonic clock and timers that keep real time, and that a test can also move ahead. */

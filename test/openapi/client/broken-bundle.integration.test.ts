@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { startApi, type TestApi } from "../../kit/api/harness.ts";
 import { projectRoot } from "../../kit/project-root.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
-import { endAll, Running } from "../../src/cli/command.ts";
+import { endAll, Running } from "../../src/tools/cli/command.ts";
 
 let api: TestApi;
 beforeAll(async () => {

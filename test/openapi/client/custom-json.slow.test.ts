@@ -7,7 +7,7 @@ import { parse as parseYaml } from "yaml";
 import { wireJsonOf } from "../../../openapi/client/connection/json.ts";
 import { createClient, type KeyholdClient, type LiveCache } from "../../../openapi/client/index.ts";
 import { KeyholdProvider } from "../../../openapi/openfeature/provider.ts";
-import { ExactNumber, exactJson } from "../../../src/base/exact-json.ts";
+import { ExactNumber, exactJson } from "../../../src/core/base/exact-json.ts";
 import { createTestCluster, type TestCluster } from "../../../src/server/test-cluster.ts";
 import { must } from "./test-cluster-clients.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { tickText } from "../../../src/base/tick-text.ts";
+import { tickText } from "../../../src/core/base/tick-text.ts";
 import { Replicas } from "./job-replicas.ts";
 import { must, withTestCluster } from "./test-cluster-clients.ts";
 

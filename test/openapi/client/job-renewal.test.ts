@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { renewalCheck } from "../../../openapi/client/jobs/renewal-check.ts";
-import { ok } from "../../../src/base/result.ts";
+import { ok } from "../../../src/core/base/result.ts";
 
 function checkWith(call, signal = new AbortController().signal) {
   return renewalCheck({ call }, "job", signal);

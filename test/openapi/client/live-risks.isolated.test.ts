@@ -3,12 +3,12 @@ import { setImmediate as nextIteration } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
 import { createClient } from "../../../openapi/client/index.ts";
-import { liveKeys } from "../../../src/cli/cluster/live-keys.ts";
-import { say } from "../../../src/cli/terminal/messages.ts";
+import { liveKeys } from "../../../src/tools/cli/cluster/live-keys.ts";
+import { say } from "../../../src/tools/cli/terminal/messages.ts";
 import { ScriptedNode } from "./fake-watch-node.ts";
 import { ManualClock } from "./manual-clock.ts";
 
-vi.mock("../../../src/cli/terminal/messages.ts", () => ({ say: vi.fn() }));
+vi.mock("../../../src/tools/cli/terminal/messages.ts", () => ({ say: vi.fn() }));
 
 const entries = Object.entries;
 const layers = { "base/host": "localhost", "prod/host": "db1", "prod/pool": 5 };

@@ -4,9 +4,9 @@ import { createServer } from "node:https";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
-import { openClient } from "../../../src/cli/cluster/connection.ts";
+import { openClient } from "../../../src/tools/cli/cluster/connection.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
-import { certificateOf, foreign, lab } from "../../src/security/tls/lab.ts";
+import { certificateOf, foreign, lab } from "../../src/node/security/tls/lab.ts";
 
 const [node, old, renewed] = await Promise.all(["n1", "old", "new"].map((id) => certificateOf(id)));
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type ClientOptions, createClient } from "../../../openapi/client/index.ts";
 import { realTime } from "../../../src/server/real-ports.ts";
 import { type GuardedApi, startGuardedApi } from "../../kit/api/guarded-api.ts";
-import { provider } from "../../src/security/jwt/provider.ts";
+import { provider } from "../../src/node/security/jwt/provider.ts";
 
 let api: GuardedApi;
 beforeAll(async () => {

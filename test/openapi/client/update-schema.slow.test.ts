@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
 import type { ClientOptions } from "../../../openapi/client/index.ts";
-import { jsonAsWritten } from "../../../src/base/exact-json.ts";
+import { jsonAsWritten } from "../../../src/core/base/exact-json.ts";
 import { must, withTestCluster } from "./test-cluster-clients.ts";
 
 const connect = withTestCluster();

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
-import type { BodyOf, Command, RangeDelete } from "../../../src/machine/command.ts";
-import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
+import type { BodyOf, Command, RangeDelete } from "../../../src/core/machine/command.ts";
+import { deletionType, policyRoot, stagedRoot } from "../../../src/core/machine/rule-keys.ts";
 import type { CheckName, Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
-import type { CommandBody } from "../../../src/machine/command.ts";
-import { changeRequestViews } from "../../../src/machine/config/change-request-records.ts";
-import { stagedRoot } from "../../../src/machine/rule-keys.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
-import type { Revision } from "../../../src/machine/types.ts";
+import type { Change, ChangeBatch } from "../../../src/core/machine/change.ts";
+import type { CommandBody } from "../../../src/core/machine/command.ts";
+import { changeRequestViews } from "../../../src/core/machine/config/change-request-records.ts";
+import { stagedRoot } from "../../../src/core/machine/rule-keys.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
+import type { Revision } from "../../../src/core/machine/types.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 

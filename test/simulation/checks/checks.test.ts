@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
+import type { Change, ChangeBatch } from "../../../src/core/machine/change.ts";
 import {
   type Fence,
   type LeaseId,
@@ -8,8 +8,8 @@ import {
   toFence,
   toRevision,
   toTicket,
-} from "../../../src/machine/types.ts";
-import { toNodeId, toTerm } from "../../../src/raft/types.ts";
+} from "../../../src/core/machine/types.ts";
+import { toNodeId, toTerm } from "../../../src/core/raft/types.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import { findingText } from "./finding.ts";
 import { checkLocks, type LockEvent } from "./lock-checks.ts";

@@ -1,5 +1,5 @@
-import { unreachable } from "../../../src/base/assert.ts";
-import type { Message } from "../../../src/raft/types.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import type { Message } from "../../../src/core/raft/types.ts";
 
 /**
  * What must be durable on the sender's disk before a message is sent (§3.8). `vote`: the vote that

@@ -3,16 +3,16 @@
  * replaying the log from the start, independently of every node.
  */
 
-import { at } from "../../../src/base/assert.ts";
-import { decodeCommands } from "../../../src/codec/command-codec.ts";
-import { applyEntries } from "../../../src/machine/apply.ts";
-import type { Change } from "../../../src/machine/change.ts";
-import type { BodyOf, Command, CommandBody, Outcome } from "../../../src/machine/command.ts";
-import { Identities } from "../../../src/machine/state/identities.ts";
-import { metaKey } from "../../../src/machine/state/keys.ts";
-import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
-import { RequestIds } from "../../../src/machine/state/request-ids.ts";
-import { rememberedRequest } from "../../../src/machine/state/requests.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import { decodeCommands } from "../../../src/core/codec/command-codec.ts";
+import { applyEntries } from "../../../src/core/machine/apply.ts";
+import type { Change } from "../../../src/core/machine/change.ts";
+import type { BodyOf, Command, CommandBody, Outcome } from "../../../src/core/machine/command.ts";
+import { Identities } from "../../../src/core/machine/state/identities.ts";
+import { metaKey } from "../../../src/core/machine/state/keys.ts";
+import { readMeta, writeInitialState } from "../../../src/core/machine/state/meta.ts";
+import { RequestIds } from "../../../src/core/machine/state/request-ids.ts";
+import { rememberedRequest } from "../../../src/core/machine/state/requests.ts";
 import {
   type KeyRange,
   type TableName,
@@ -20,9 +20,9 @@ import {
   type TableWrite,
   type TableWriter,
   tableNames,
-} from "../../../src/machine/state/tables.ts";
-import { membersOf } from "../../../src/raft/members.ts";
-import { type Entry, type Membership, toLogIndex } from "../../../src/raft/types.ts";
+} from "../../../src/core/machine/state/tables.ts";
+import { membersOf } from "../../../src/core/raft/members.ts";
+import { type Entry, type Membership, toLogIndex } from "../../../src/core/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { CommittedWrite } from "../clients/history.ts";
 import { hashValue, StateHash } from "../world/state-hash.ts";

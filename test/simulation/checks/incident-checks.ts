@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Change } from "../../../src/machine/change.ts";
-import type { Command } from "../../../src/machine/command.ts";
-import { isRule, policyRoot } from "../../../src/machine/rule-keys.ts";
-import { parseAuditKey } from "../../../src/machine/state/keys.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
-import { protectedPoliciesSinceVersion } from "../../../src/machine/versions.ts";
+import type { Change } from "../../../src/core/machine/change.ts";
+import type { Command } from "../../../src/core/machine/command.ts";
+import { isRule, policyRoot } from "../../../src/core/machine/rule-keys.ts";
+import { parseAuditKey } from "../../../src/core/machine/state/keys.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
+import { protectedPoliciesSinceVersion } from "../../../src/core/machine/versions.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 

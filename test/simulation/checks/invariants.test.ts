@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { at } from "../../../src/base/assert.ts";
-import type { TableWrite } from "../../../src/machine/state/tables.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import type { TableWrite } from "../../../src/core/machine/state/tables.ts";
 import {
   type Entry,
   type HardState,
@@ -12,8 +12,8 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../../src/raft/types.ts";
-import type { LogWrite } from "../../../src/replica/ports.ts";
+} from "../../../src/core/raft/types.ts";
+import type { LogWrite } from "../../../src/core/replica/ports.ts";
 import type { NodeView } from "../world/node-view.ts";
 import { findingText, type Report } from "./finding.ts";
 import { Invariants } from "./invariants.ts";

@@ -1,7 +1,7 @@
-import { assert, at, unreachable } from "../../../src/base/assert.ts";
-import type { TableWrite } from "../../../src/machine/state/tables.ts";
-import type { Entry, HardState, Message, SnapshotMeta } from "../../../src/raft/types.ts";
-import type { LogWrite } from "../../../src/replica/ports.ts";
+import { assert, at, unreachable } from "../../../src/core/base/assert.ts";
+import type { TableWrite } from "../../../src/core/machine/state/tables.ts";
+import type { Entry, HardState, Message, SnapshotMeta } from "../../../src/core/raft/types.ts";
+import type { LogWrite } from "../../../src/core/replica/ports.ts";
 import type { InvariantWorld, NodeView } from "../world/node-view.ts";
 import { claimOf } from "./claims.ts";
 import type { CheckName } from "./finding.ts";

@@ -1,9 +1,9 @@
-import type { BodyOf, CommandResults, Outcome } from "../../../src/machine/command.ts";
-import { viewJob } from "../../../src/machine/jobs/health.ts";
-import { liveLease } from "../../../src/machine/leases/due.ts";
-import { readLock } from "../../../src/machine/locks/locks.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
+import type { BodyOf, CommandResults, Outcome } from "../../../src/core/machine/command.ts";
+import { viewJob } from "../../../src/core/machine/jobs/health.ts";
+import { liveLease } from "../../../src/core/machine/leases/due.ts";
+import { readLock } from "../../../src/core/machine/locks/locks.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
 import type { Finding } from "./finding.ts";
 import { JobModel } from "./job-model.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";

@@ -1,4 +1,4 @@
-import type { RetryTerms } from "../../../src/machine/jobs/types.ts";
+import type { RetryTerms } from "../../../src/core/machine/jobs/types.ts";
 
 type Run = {
   readonly tick: number;

@@ -4,7 +4,7 @@
  */
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import { seed as firstSeed } from "../../kit/replay.ts";
 import { sized } from "../../kit/size.ts";
 import { describeOperation, type KeyInput, type KeyOperation } from "../clients/history.ts";

@@ -4,7 +4,7 @@
  * visited configurations, partitioned by key. Read-only operations are placed as soon as they fit,
  * because they cannot rule out any order. Exceeding the step limit counts as a failure.
  */
-import { at, unreachable } from "../../../src/base/assert.ts";
+import { at, unreachable } from "../../../src/core/base/assert.ts";
 import { type CommittedWrite, describeOperation, type KeyOperation } from "../clients/history.ts";
 import {
   type CompiledOperation,

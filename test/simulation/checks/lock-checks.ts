@@ -3,7 +3,7 @@
  * fencing tokens, FIFO grants and correct expiry in cluster time. The clients' observations must be
  * consistent in real time, which is the run's virtual time.
  */
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import { type CommittedFact, isRenewingGrant } from "./committed-log.ts";
 import type { CheckName, Finding } from "./finding.ts";
 

@@ -1,5 +1,5 @@
-import { isAlready } from "../../../src/raft/membership.ts";
-import type { Entry, Membership, MembershipChange } from "../../../src/raft/types.ts";
+import { isAlready } from "../../../src/core/raft/membership.ts";
+import type { Entry, Membership, MembershipChange } from "../../../src/core/raft/types.ts";
 import type { Finding } from "./finding.ts";
 
 /**

@@ -1,9 +1,9 @@
-import type { Command, Outcome } from "../../../src/machine/command.ts";
-import { compactionWorkMax, transactionWritesMax } from "../../../src/machine/limits.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
-import type { Key } from "../../src/machine/naive-records.ts";
-import { breachOf, NaiveRetention, protectedBy } from "../../src/machine/naive-rules.ts";
+import type { Command, Outcome } from "../../../src/core/machine/command.ts";
+import { compactionWorkMax, transactionWritesMax } from "../../../src/core/machine/limits.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
+import type { Key } from "../../src/core/machine/naive-records.ts";
+import { breachOf, NaiveRetention, protectedBy } from "../../src/core/machine/naive-rules.ts";
 import type { Finding } from "./finding.ts";
 import type { ReplayedEntry } from "./semantics-checks.ts";
 

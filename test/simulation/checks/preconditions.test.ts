@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import {
   type Entry,
   type LostLog,
@@ -10,7 +10,7 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../../src/raft/types.ts";
+} from "../../../src/core/raft/types.ts";
 import { Preconditions } from "./preconditions.ts";
 
 const voters = ["n0", "n1", "n2"].map(toNodeId);

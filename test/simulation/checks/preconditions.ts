@@ -1,5 +1,10 @@
-import { type Entry, type LostLog, type Message, toLogIndex } from "../../../src/raft/types.ts";
-import type { LogWrite } from "../../../src/replica/ports.ts";
+import {
+  type Entry,
+  type LostLog,
+  type Message,
+  toLogIndex,
+} from "../../../src/core/raft/types.ts";
+import type { LogWrite } from "../../../src/core/replica/ports.ts";
 import type { NodeView } from "../world/node-view.ts";
 import type { CheckName, Report } from "./finding.ts";
 

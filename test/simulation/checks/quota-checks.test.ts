@@ -1,18 +1,18 @@
 import { describe, expect, test } from "vitest";
-import type { Command, CommandBody, Outcome } from "../../../src/machine/command.ts";
-import { metaKey } from "../../../src/machine/state/keys.ts";
-import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
-import type { MetaRecord } from "../../../src/machine/state/records.ts";
-import { toRevision } from "../../../src/machine/types.ts";
+import type { Command, CommandBody, Outcome } from "../../../src/core/machine/command.ts";
+import { metaKey } from "../../../src/core/machine/state/keys.ts";
+import { readMeta, writeInitialState } from "../../../src/core/machine/state/meta.ts";
+import type { MetaRecord } from "../../../src/core/machine/state/records.ts";
+import { toRevision } from "../../../src/core/machine/types.ts";
 import {
   type Entry,
   toClusterTimeMs,
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../../src/raft/types.ts";
+} from "../../../src/core/raft/types.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
-import { make } from "../../src/machine/machine-fixture.ts";
+import { make } from "../../src/core/machine/machine-fixture.ts";
 import { findingText } from "./finding.ts";
 import { QuotaAudit } from "./quota-checks.ts";
 import { checkSnapshots, type SnapshotRecord } from "./snapshot-checks.ts";

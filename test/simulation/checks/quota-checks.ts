@@ -1,20 +1,29 @@
-import type { Command, CommandBody, CommandError, Outcome } from "../../../src/machine/command.ts";
-import { definitionOf, isAuditedWrite, writesOf } from "../../../src/machine/commands/table.ts";
-import type { ConfigVersion } from "../../../src/machine/config/entries.ts";
+import type {
+  Command,
+  CommandBody,
+  CommandError,
+  Outcome,
+} from "../../../src/core/machine/command.ts";
+import {
+  definitionOf,
+  isAuditedWrite,
+  writesOf,
+} from "../../../src/core/machine/commands/table.ts";
+import type { ConfigVersion } from "../../../src/core/machine/config/entries.ts";
 import {
   compactedPerRejectionMax,
   compactionWorkMax,
   quotaBytesDefault,
-} from "../../../src/machine/limits.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { MetaRecord } from "../../../src/machine/state/records.ts";
-import { type TableReader, tableNames } from "../../../src/machine/state/tables.ts";
-import { requestShareBytes, runGrowthMax } from "../../../src/machine/state/usage.ts";
-import type { ConfigRecord } from "../../../src/machine/types.ts";
-import { toRevision } from "../../../src/machine/types.ts";
-import { membersOf } from "../../../src/raft/members.ts";
-import type { Entry, NodeId } from "../../../src/raft/types.ts";
-import { countState, storedVersions } from "../../src/machine/questions.ts";
+} from "../../../src/core/machine/limits.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { MetaRecord } from "../../../src/core/machine/state/records.ts";
+import { type TableReader, tableNames } from "../../../src/core/machine/state/tables.ts";
+import { requestShareBytes, runGrowthMax } from "../../../src/core/machine/state/usage.ts";
+import type { ConfigRecord } from "../../../src/core/machine/types.ts";
+import { toRevision } from "../../../src/core/machine/types.ts";
+import { membersOf } from "../../../src/core/raft/members.ts";
+import type { Entry, NodeId } from "../../../src/core/raft/types.ts";
+import { countState, storedVersions } from "../../src/core/machine/questions.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { Finding } from "./finding.ts";
 

@@ -1,15 +1,15 @@
 /** What docs/operations/recovery promises about the first state of a new cluster. */
 import { isDeepStrictEqual } from "node:util";
-import { decodeCommands } from "../../../src/codec/command-codec.ts";
-import { applyEntries } from "../../../src/machine/apply.ts";
-import { anyone } from "../../../src/machine/caller.ts";
-import { liveLease } from "../../../src/machine/leases/due.ts";
-import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
-import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
-import { toRevision } from "../../../src/machine/types.ts";
-import type { Entry } from "../../../src/raft/types.ts";
-import type { KeyholdNode } from "../../../src/service/node.ts";
+import { decodeCommands } from "../../../src/core/codec/command-codec.ts";
+import { applyEntries } from "../../../src/core/machine/apply.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
+import { liveLease } from "../../../src/core/machine/leases/due.ts";
+import { readMeta, writeInitialState } from "../../../src/core/machine/state/meta.ts";
+import { StagedTables } from "../../../src/core/machine/state/staged-tables.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
+import { toRevision } from "../../../src/core/machine/types.ts";
+import type { Entry } from "../../../src/core/raft/types.ts";
+import type { KeyholdNode } from "../../../src/core/service/node.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { Report } from "./finding.ts";
 

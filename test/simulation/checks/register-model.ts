@@ -3,7 +3,7 @@
  * in a state, and the resulting state. Operations are compiled to numbers first, because the
  * linearizability search evaluates them millions of times.
  */
-import { assert, unreachable } from "../../../src/base/assert.ts";
+import { assert, unreachable } from "../../../src/core/base/assert.ts";
 import type { CommittedWrite, Expectation, KeyOperation } from "../clients/history.ts";
 
 /**

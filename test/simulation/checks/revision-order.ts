@@ -4,7 +4,7 @@
  * superseded. This is independent of the linearizability search, covers all keys together, and
  * handles histories of any length.
  */
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import { type CommittedWrite, describeOperation, type KeyOperation } from "../clients/history.ts";
 import type { Finding } from "./finding.ts";
 

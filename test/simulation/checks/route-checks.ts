@@ -3,7 +3,7 @@
  * revision in the list of all committed writes.
  */
 import { isDeepStrictEqual } from "node:util";
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import { positionIn, type RestResponse } from "../clients/rest-codec.ts";
 import { type CommittedFact, committedWrites } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { WatchItem } from "../../../openapi/client/index.ts";
-import type { Change } from "../../../src/machine/change.ts";
-import { toFence, toRevision } from "../../../src/machine/types.ts";
+import type { Change } from "../../../src/core/machine/change.ts";
+import { toFence, toRevision } from "../../../src/core/machine/types.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import { checkSdkCalls, checkSdkHolds } from "./sdk-checks.ts";
 import { checkSdkDeadlines } from "./sdk-deadline-checks.ts";

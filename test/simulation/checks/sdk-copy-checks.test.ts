@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { Change } from "../../../src/machine/change.ts";
-import { toRevision } from "../../../src/machine/types.ts";
+import type { Change } from "../../../src/core/machine/change.ts";
+import { toRevision } from "../../../src/core/machine/types.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import { checkCurrentCopies, checkSdkCopies } from "./sdk-copy-checks.ts";
 import type { SdkCopy } from "./sdk-records.ts";

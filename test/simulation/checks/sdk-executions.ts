@@ -2,7 +2,7 @@
  * Finds the calls of SDK programs in the committed log. A program and the log derive the same *mark*
  * from a call's arguments, so a call is also found if the SDK sends it with a wrong idempotency key.
  */
-import type { CommandBody, Write } from "../../../src/machine/command.ts";
+import type { CommandBody, Write } from "../../../src/core/machine/command.ts";
 import { type CommittedFact, valueText } from "./committed-log.ts";
 
 /** One execution of a call's command, or one grant to an acquire. */

@@ -4,7 +4,7 @@
  */
 
 import type { AnyValues, WatchItem } from "../../../openapi/client/index.ts";
-import type { WatchTarget } from "../../../src/machine/change.ts";
+import type { WatchTarget } from "../../../src/core/machine/change.ts";
 
 /** A period in which the process could not run. If `suspended`, its monotonic clock stopped too. */
 export type SdkStall = {

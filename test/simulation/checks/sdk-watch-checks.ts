@@ -4,8 +4,8 @@
  * revision.
  */
 import type { SnapshotItem, WatchEvent, WatchItem } from "../../../openapi/client/index.ts";
-import { unreachable } from "../../../src/base/assert.ts";
-import type { Change } from "../../../src/machine/change.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import type { Change } from "../../../src/core/machine/change.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 import { purgedRevisions } from "./purged-versions.ts";

@@ -1,4 +1,4 @@
-import type { Entry } from "../../../src/raft/types.ts";
+import type { Entry } from "../../../src/core/raft/types.ts";
 import { sameEntry } from "../world/node-view.ts";
 
 /** An entry, the previous entry's term, and the node that wrote it first. */

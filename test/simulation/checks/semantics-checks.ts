@@ -1,6 +1,6 @@
-import type { Change, ChangeBatch } from "../../../src/machine/change.ts";
-import type { CommandBody, Condition, Outcome } from "../../../src/machine/command.ts";
-import type { ConfigRecord } from "../../../src/machine/types.ts";
+import type { Change, ChangeBatch } from "../../../src/core/machine/change.ts";
+import type { CommandBody, Condition, Outcome } from "../../../src/core/machine/command.ts";
+import type { ConfigRecord } from "../../../src/core/machine/types.ts";
 import type { CheckName, Finding } from "./finding.ts";
 
 /** One replayed entry. `body` is null unless the entry executed a command. */

@@ -1,9 +1,9 @@
-import { allPermissions } from "../../../src/machine/caller.ts";
-import type { WatchTarget } from "../../../src/machine/change.ts";
-import { viewLease, viewLock } from "../../../src/machine/reads/views.ts";
-import { parseLeaseKey } from "../../../src/machine/state/keys.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
+import { allPermissions } from "../../../src/core/machine/caller.ts";
+import type { WatchTarget } from "../../../src/core/machine/change.ts";
+import { viewLease, viewLock } from "../../../src/core/machine/reads/views.ts";
+import { parseLeaseKey } from "../../../src/core/machine/state/keys.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
 import type { SnapshotItems } from "../clients/snapshot-reading.ts";
 import { hashValue } from "../world/state-hash.ts";
 import type { Finding } from "./finding.ts";

@@ -1,11 +1,14 @@
 /** What docs/operations/upgrades.md promises about clusters of mixed versions. */
-import { decodeCommands } from "../../../src/codec/command-codec.ts";
-import type { Command } from "../../../src/machine/command.ts";
-import { commandSinceVersion, contentSinceVersion } from "../../../src/machine/commands/table.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import { clusterVersionMin } from "../../../src/machine/versions.ts";
-import { membersOf } from "../../../src/raft/members.ts";
-import type { Entry } from "../../../src/raft/types.ts";
+import { decodeCommands } from "../../../src/core/codec/command-codec.ts";
+import type { Command } from "../../../src/core/machine/command.ts";
+import {
+  commandSinceVersion,
+  contentSinceVersion,
+} from "../../../src/core/machine/commands/table.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import { clusterVersionMin } from "../../../src/core/machine/versions.ts";
+import { membersOf } from "../../../src/core/raft/members.ts";
+import type { Entry } from "../../../src/core/raft/types.ts";
 import type { Cluster } from "../world/cluster.ts";
 import type { Finding } from "./finding.ts";
 

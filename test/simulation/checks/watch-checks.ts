@@ -3,8 +3,8 @@
  * from its start revision on: in order, once, in whole revisions and without gaps, even across
  * resumes.
  */
-import { unreachable } from "../../../src/base/assert.ts";
-import type { Change, ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import type { Change, ChangeBatch, WatchTarget } from "../../../src/core/machine/change.ts";
 import { hashValue } from "../world/state-hash.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";

@@ -1,8 +1,8 @@
 /** Converts the log's changes and items to their wire form, for comparison with watch messages. */
 import { configEntryJson } from "../../../api/contract/wire-format.ts";
-import { unreachable } from "../../../src/base/assert.ts";
-import type { Change } from "../../../src/machine/change.ts";
-import { leaseShape, lockShape } from "../../../src/wire/shapes.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import type { Change } from "../../../src/core/machine/change.ts";
+import { leaseShape, lockShape } from "../../../src/core/wire/shapes.ts";
 import type { SnapshotItems } from "../clients/snapshot-reading.ts";
 
 /** A change or item in wire form: parsed JSON. */

@@ -2,7 +2,7 @@
  * Checks the work per entry. A mass expiry must be spread over several entries, or one entry would
  * block every node.
  */
-import { endedPerEntryMax } from "../../../src/machine/limits.ts";
+import { endedPerEntryMax } from "../../../src/core/machine/limits.ts";
 import type { CommittedFact } from "./committed-log.ts";
 import type { Finding } from "./finding.ts";
 

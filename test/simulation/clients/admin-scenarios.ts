@@ -2,11 +2,11 @@
  * Scenarios of change requests, range deletes, overrides, purges and identity commands.
  * `checks/bulk-change-checks.ts` checks the first two in the log.
  */
-import type { RangeDelete } from "../../../src/machine/command.ts";
-import { rangeDeleteKeysMax, transactionWritesMax } from "../../../src/machine/limits.ts";
-import { deletionType, policyRoot } from "../../../src/machine/rule-keys.ts";
-import type { Revision } from "../../../src/machine/types.ts";
-import { bytes, make } from "../../src/machine/machine-fixture.ts";
+import type { RangeDelete } from "../../../src/core/machine/command.ts";
+import { rangeDeleteKeysMax, transactionWritesMax } from "../../../src/core/machine/limits.ts";
+import { deletionType, policyRoot } from "../../../src/core/machine/rule-keys.ts";
+import type { Revision } from "../../../src/core/machine/types.ts";
+import { bytes, make } from "../../src/core/machine/machine-fixture.ts";
 import { openPrefix, reviewedPrefix } from "../checks/bulk-change-checks.ts";
 import { incidentPrefix, overrider } from "../checks/incident-checks.ts";
 import type { RandomStream } from "../world/random.ts";

@@ -1,4 +1,4 @@
-import type { CommandBody } from "../../../src/machine/command.ts";
+import type { CommandBody } from "../../../src/core/machine/command.ts";
 import type { Report } from "../checks/finding.ts";
 import type { LargeWrites } from "../faults/half-broken.ts";
 import type { BulkWrite } from "../faults/quota-pressure.ts";

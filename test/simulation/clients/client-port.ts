@@ -1,14 +1,14 @@
 import { openAt } from "../../../api/watch/watch-opening.ts";
-import { anyone, type Caller } from "../../../src/machine/caller.ts";
-import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
-import type { LeaseId, Revision } from "../../../src/machine/types.ts";
-import { toLogIndex } from "../../../src/raft/types.ts";
+import { anyone, type Caller } from "../../../src/core/machine/caller.ts";
+import type { CommandBody, CommandResults } from "../../../src/core/machine/command.ts";
+import type { LeaseId, Revision } from "../../../src/core/machine/types.ts";
+import { toLogIndex } from "../../../src/core/raft/types.ts";
 import type {
   KeyholdService,
   StorePosition,
   Watch,
   WatchSnapshot,
-} from "../../../src/service/service.ts";
+} from "../../../src/core/service/service.ts";
 import type { Report } from "../checks/finding.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scheduler } from "../world/scheduler.ts";

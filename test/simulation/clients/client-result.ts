@@ -1,7 +1,7 @@
-import { unreachable } from "../../../src/base/assert.ts";
-import type { Result } from "../../../src/base/result.ts";
-import type { CommandError } from "../../../src/machine/command.ts";
-import type { ServiceError } from "../../../src/service/service.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import type { Result } from "../../../src/core/base/result.ts";
+import type { CommandError } from "../../../src/core/machine/command.ts";
+import type { ServiceError } from "../../../src/core/service/service.ts";
 
 /** A call's outcome as the client sees it. As with the real API, there are four kinds. */
 export type ClientResult<Value> =

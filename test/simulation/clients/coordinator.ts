@@ -5,12 +5,12 @@
  * releasing. `checks/semantics-checks.ts` and `checks/policy-checks.ts` check the results.
  */
 
-import { unreachable } from "../../../src/base/assert.ts";
-import { anyone } from "../../../src/machine/caller.ts";
-import type { CommandBody, Guard } from "../../../src/machine/command.ts";
-import { deletionType, policyRoot, stagedRoot } from "../../../src/machine/rule-keys.ts";
-import { type LeaseId, toFence, toRevision } from "../../../src/machine/types.ts";
-import { bytes, make } from "../../src/machine/machine-fixture.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
+import type { CommandBody, Guard } from "../../../src/core/machine/command.ts";
+import { deletionType, policyRoot, stagedRoot } from "../../../src/core/machine/rule-keys.ts";
+import { type LeaseId, toFence, toRevision } from "../../../src/core/machine/types.ts";
+import { bytes, make } from "../../src/core/machine/machine-fixture.ts";
 import { policyPrefix } from "../checks/policy-checks.ts";
 import type { ScenarioName } from "../faults/admin-work.ts";
 import type { RandomStream } from "../world/random.ts";

@@ -2,7 +2,7 @@
  * The clients' history of config operations: the call time, return time and result of each. The
  * history checkers use nothing else.
  */
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 
 /**
  * A write's precondition. `value` is what the client saw at `revision`, for the checks that do not

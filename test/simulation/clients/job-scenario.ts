@@ -1,6 +1,6 @@
 /** Callers of jobs that fail, vanish and disagree about the time. `checks/job-checks.ts` checks them. */
-import { runEndings } from "../../../src/machine/jobs/types.ts";
-import { make } from "../../src/machine/machine-fixture.ts";
+import { runEndings } from "../../../src/core/machine/jobs/types.ts";
+import { make } from "../../src/core/machine/machine-fixture.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { Scenario } from "./scenario.ts";
 

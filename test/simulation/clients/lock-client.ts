@@ -1,5 +1,5 @@
-import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
-import type { Fence, LeaseId } from "../../../src/machine/types.ts";
+import type { CommandBody, CommandResults } from "../../../src/core/machine/command.ts";
+import type { Fence, LeaseId } from "../../../src/core/machine/types.ts";
 import { rateErrorMax } from "../world/clock-model.ts";
 import type { RandomStream } from "../world/random.ts";
 import { sendFenced } from "./fenced-resources.ts";

@@ -1,6 +1,6 @@
-import type { CommandBody } from "../../../src/machine/command.ts";
-import { toRevision } from "../../../src/machine/types.ts";
-import { make } from "../../src/machine/machine-fixture.ts";
+import type { CommandBody } from "../../../src/core/machine/command.ts";
+import { toRevision } from "../../../src/core/machine/types.ts";
+import { make } from "../../src/core/machine/machine-fixture.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Cluster } from "../world/cluster.ts";
 

@@ -1,6 +1,6 @@
-import type { CommandBody } from "../../../src/machine/command.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import { requestShareBytes } from "../../../src/machine/state/usage.ts";
+import type { CommandBody } from "../../../src/core/machine/command.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import { requestShareBytes } from "../../../src/core/machine/state/usage.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { isFull } from "./bulk-writers.ts";
 import type { KeyOperation } from "./history.ts";

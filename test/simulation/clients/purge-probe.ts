@@ -1,7 +1,7 @@
-import { anyone } from "../../../src/machine/caller.ts";
-import type { Query } from "../../../src/machine/query.ts";
-import type { Revision } from "../../../src/machine/types.ts";
-import type { KeyholdService } from "../../../src/service/service.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
+import type { Query } from "../../../src/core/machine/query.ts";
+import type { Revision } from "../../../src/core/machine/types.ts";
+import type { KeyholdService } from "../../../src/core/service/service.ts";
 import type { Workload } from "./workload.ts";
 
 const timeoutMs = 1000;

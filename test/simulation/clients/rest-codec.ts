@@ -4,21 +4,21 @@
  */
 
 import { problems } from "../../../openapi/generated/problems.ts";
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/core/base/assert.ts";
 import type {
   CommandBody,
   CommandError,
   CommandResults,
   Precondition,
-} from "../../../src/machine/command.ts";
+} from "../../../src/core/machine/command.ts";
 import {
   type LeaseId,
   parseLeaseId,
   toFence,
   toRevision,
   toTicket,
-} from "../../../src/machine/types.ts";
-import type { StorePosition } from "../../../src/service/service.ts";
+} from "../../../src/core/machine/types.ts";
+import type { StorePosition } from "../../../src/core/service/service.ts";
 import type { ClientResult } from "./client-result.ts";
 
 /** A request without its host. */

@@ -1,7 +1,7 @@
-import { assert } from "../../../src/base/assert.ts";
-import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
-import type { ConfigEntry } from "../../../src/machine/query.ts";
-import { type LeaseId, parseLeaseId, type Revision } from "../../../src/machine/types.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import type { CommandBody, CommandResults } from "../../../src/core/machine/command.ts";
+import type { ConfigEntry } from "../../../src/core/machine/query.ts";
+import { type LeaseId, parseLeaseId, type Revision } from "../../../src/core/machine/types.ts";
 import type { Report } from "../checks/finding.ts";
 import { messageOf } from "../world/node-world.ts";
 import type { RandomStream } from "../world/random.ts";

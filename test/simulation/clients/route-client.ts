@@ -4,7 +4,7 @@
  * elections, groups, and native and etcd transactions. `checks/route-checks.ts` checks each
  * response against the log.
  */
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import {
   barrier,
   election,

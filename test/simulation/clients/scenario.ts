@@ -1,5 +1,5 @@
-import type { Caller } from "../../../src/machine/caller.ts";
-import type { CommandBody, CommandResults } from "../../../src/machine/command.ts";
+import type { Caller } from "../../../src/core/machine/caller.ts";
+import type { CommandBody, CommandResults } from "../../../src/core/machine/command.ts";
 
 /** A command's result, or undefined if the command was rejected. */
 export type Answer = CommandResults[keyof CommandResults] | undefined;

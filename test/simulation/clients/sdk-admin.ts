@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { movedKeys } from "../../../openapi/client/index.ts";
-import { policyRoot } from "../../../src/machine/rule-keys.ts";
+import { policyRoot } from "../../../src/core/machine/rule-keys.ts";
 import { openPrefix } from "../checks/bulk-change-checks.ts";
 import {
   type Answered,

@@ -1,5 +1,5 @@
 import type { AnyValues, LiveConfig } from "../../../openapi/client/index.ts";
-import { at, unreachable } from "../../../src/base/assert.ts";
+import { at, unreachable } from "../../../src/core/base/assert.ts";
 import { newSdkRecords, type SdkProgram, type SdkRecords } from "../checks/sdk-records.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { SdkAct, SdkOptions } from "../faults/sdk-faults.ts";

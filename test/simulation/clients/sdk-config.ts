@@ -2,7 +2,7 @@
  * Programs that read and write config through the SDK, with compare-and-set, update loops and
  * aborted calls. Their results join the other clients' history.
  */
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import type { SdkMutation } from "../checks/sdk-records.ts";
 import type { Expectation, KeyOutput } from "./history.ts";
 import {

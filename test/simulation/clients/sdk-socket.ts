@@ -1,7 +1,7 @@
 import { type PacketSocket, Packets } from "../../../openapi/client/connection/packets.ts";
 import type { CloseHandler, ConnectFailure } from "../../../openapi/client/connection/socket.ts";
 import type { WatchSocket, WatchSocketOptions } from "../../../openapi/client/index.ts";
-import { violated } from "../../../src/base/assert.ts";
+import { violated } from "../../../src/core/base/assert.ts";
 import type { Work } from "../world/client-work.ts";
 import { Lane } from "../world/lane.ts";
 import { parsePacket, type SimSocket } from "../world/sim-socket.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { WatchItem } from "../../../openapi/client/index.ts";
-import type { WatchTarget } from "../../../src/machine/change.ts";
+import type { WatchTarget } from "../../../src/core/machine/change.ts";
 import type { SdkWatch } from "../checks/sdk-records.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SdkHarness } from "./sdk-harness.ts";

@@ -1,5 +1,10 @@
-import type { ConfigEntry, LeaseView, LockView, QueryError } from "../../../src/machine/query.ts";
-import type { WatchSnapshot } from "../../../src/service/service.ts";
+import type {
+  ConfigEntry,
+  LeaseView,
+  LockView,
+  QueryError,
+} from "../../../src/core/machine/query.ts";
+import type { WatchSnapshot } from "../../../src/core/service/service.ts";
 import type { RandomStream } from "../world/random.ts";
 
 /** All items of a snapshot. */

@@ -1,4 +1,4 @@
-import type { WatchTarget } from "../../../src/machine/change.ts";
+import type { WatchTarget } from "../../../src/core/machine/change.ts";
 import type { Report } from "../checks/finding.ts";
 import type { SnapshotRecord } from "../checks/snapshot-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";

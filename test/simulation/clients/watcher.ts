@@ -1,6 +1,6 @@
-import { anyone } from "../../../src/machine/caller.ts";
-import type { ChangeBatch, WatchTarget } from "../../../src/machine/change.ts";
-import type { Watch } from "../../../src/service/service.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
+import type { ChangeBatch, WatchTarget } from "../../../src/core/machine/change.ts";
+import type { Watch } from "../../../src/core/service/service.ts";
 import type { Report } from "../checks/finding.ts";
 import type { SnapshotRecord } from "../checks/snapshot-checks.ts";
 import type { WatchRecord } from "../checks/watch-checks.ts";

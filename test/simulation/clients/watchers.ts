@@ -1,4 +1,4 @@
-import type { WatchTarget } from "../../../src/machine/change.ts";
+import type { WatchTarget } from "../../../src/core/machine/change.ts";
 import type { Finding, Report } from "../checks/finding.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import type { Cluster } from "../world/cluster.ts";

@@ -10,9 +10,9 @@
  */
 import type { AnyValues, Hold, LiveConfig } from "../../../openapi/client/index.ts";
 import { renewalIntervalMs, safetyMarginMs } from "../../../openapi/client/locks/renewer.ts";
-import { anyone } from "../../../src/machine/caller.ts";
-import type { CommandBody } from "../../../src/machine/command.ts";
-import { make } from "../../src/machine/machine-fixture.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
+import type { CommandBody } from "../../../src/core/machine/command.ts";
+import { make } from "../../src/core/machine/machine-fixture.ts";
 import { type ProbeRound, renewalPossibleInMs } from "../checks/availability.ts";
 import type { Report } from "../checks/finding.ts";
 import { newSdkRecords, type SdkProgram, type SdkRecords } from "../checks/sdk-records.ts";

@@ -4,10 +4,14 @@
 
 import { newRetryState, planRetry } from "../../../openapi/client/connection/retries.ts";
 import type { RetryOptions } from "../../../openapi/client/options.ts";
-import { unreachable } from "../../../src/base/assert.ts";
-import { err, ok } from "../../../src/base/result.ts";
-import type { CommandBody, CommandError, CommandResults } from "../../../src/machine/command.ts";
-import { type Revision, toRevision } from "../../../src/machine/types.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import type {
+  CommandBody,
+  CommandError,
+  CommandResults,
+} from "../../../src/core/machine/command.ts";
+import { type Revision, toRevision } from "../../../src/core/machine/types.ts";
 import { outcomeText, valueText } from "../checks/committed-log.ts";
 import type { Report } from "../checks/finding.ts";
 import type { ScenarioName } from "../faults/admin-work.ts";

@@ -9,9 +9,9 @@
  *   network includes the other's. Keys are exact, so no hash collision can hide a state.
  * - A delivery that changes no node and only adds responses is made at once.
  */
-import { at } from "../../../src/base/assert.ts";
-import type { RaftOptions } from "../../../src/raft/options.ts";
-import { formatMessage } from "../../src/raft/format.ts";
+import { at } from "../../../src/core/base/assert.ts";
+import type { RaftOptions } from "../../../src/core/raft/options.ts";
+import { formatMessage } from "../../src/core/raft/format.ts";
 import { Invariants } from "../checks/invariants.ts";
 import type { NodeView } from "../world/node-view.ts";
 import {

@@ -1,10 +1,10 @@
 /** One node of the exploration: the real `step` and a disk, as an immutable value. */
 
-import { snapshotMetaAt, termAt } from "../../../src/raft/log.ts";
-import { membersOf } from "../../../src/raft/members.ts";
-import type { RaftOptions } from "../../../src/raft/options.ts";
-import { createRaft, membershipOf, type Raft } from "../../../src/raft/raft.ts";
-import { step } from "../../../src/raft/step.ts";
+import { snapshotMetaAt, termAt } from "../../../src/core/raft/log.ts";
+import { membersOf } from "../../../src/core/raft/members.ts";
+import type { RaftOptions } from "../../../src/core/raft/options.ts";
+import { createRaft, membershipOf, type Raft } from "../../../src/core/raft/raft.ts";
+import { step } from "../../../src/core/raft/step.ts";
 import {
   type Effect,
   type Input,
@@ -12,16 +12,16 @@ import {
   type NodeId,
   toLogIndex,
   toNodeId,
-} from "../../../src/raft/types.ts";
+} from "../../../src/core/raft/types.ts";
 import {
   createMemoryDisk,
   executeWrite,
   lastIndexOf,
   type MemoryDisk,
   readerOf,
-} from "../../src/raft/memory-disk.ts";
-import { membershipWith, n1, n2, n3 } from "../../src/raft/node-fixture.ts";
-import { defaultOptions } from "../../src/raft/scripted-cluster.ts";
+} from "../../src/core/raft/memory-disk.ts";
+import { membershipWith, n1, n2, n3 } from "../../src/core/raft/node-fixture.ts";
+import { defaultOptions } from "../../src/core/raft/scripted-cluster.ts";
 import type { Invariants } from "../checks/invariants.ts";
 import type { NodeView } from "../world/node-view.ts";
 

@@ -3,8 +3,8 @@
  * this model they cross every partition that cuts the Raft stream. That is the worst case for both
  * safety and progress.
  */
-import { stallMsMax } from "../../../src/raft/liveness.ts";
-import { keepaliveMs } from "../../../src/transport/keepalive.ts";
+import { stallMsMax } from "../../../src/core/raft/liveness.ts";
+import { keepaliveMs } from "../../../src/node/transport/keepalive.ts";
 import type { Cluster } from "../world/cluster.ts";
 import type { RandomStream } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";

@@ -1,4 +1,4 @@
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import type { SimNode } from "../world/sim-node.ts";
 import type { Fault } from "./plan.ts";

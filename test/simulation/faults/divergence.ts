@@ -1,5 +1,5 @@
-import type { StagedTables } from "../../../src/machine/state/staged-tables.ts";
-import { hasQuorum, membersOf } from "../../../src/raft/index.ts";
+import type { StagedTables } from "../../../src/core/machine/state/staged-tables.ts";
+import { hasQuorum, membersOf } from "../../../src/core/raft/index.ts";
 import type { Report } from "../checks/finding.ts";
 import { randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";

@@ -1,13 +1,13 @@
-import { assert, unreachable } from "../../../src/base/assert.ts";
-import type { RaftView } from "../../../src/raft/node.ts";
+import { assert, unreachable } from "../../../src/core/base/assert.ts";
+import type { RaftView } from "../../../src/core/raft/node.ts";
 import {
   type LogIndex,
   type Message,
   type NodeId,
   toClusterTimeMs,
   toLogIndex,
-} from "../../../src/raft/types.ts";
-import { CorruptRecord } from "../../../src/storage/errors.ts";
+} from "../../../src/core/raft/types.ts";
+import { CorruptRecord } from "../../../src/node/storage/errors.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";
 

@@ -2,7 +2,7 @@
  * Faults that leave a part half alive: reachable from one side only, silent, slow, or busy with
  * large writes.
  */
-import { at, unreachable } from "../../../src/base/assert.ts";
+import { at, unreachable } from "../../../src/core/base/assert.ts";
 import type { Cluster } from "../world/cluster.ts";
 import { calmDisk } from "../world/disk-model.ts";
 import { calmNetwork } from "../world/network-model.ts";

@@ -1,7 +1,7 @@
-import { MalformedBytes } from "../../../src/bytes/cursor.ts";
-import { decodeMessage } from "../../../src/codec/message-codec.ts";
-import { type Message, toNodeId } from "../../../src/raft/types.ts";
-import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
+import { MalformedBytes } from "../../../src/core/bytes/cursor.ts";
+import { decodeMessage } from "../../../src/core/codec/message-codec.ts";
+import { type Message, toNodeId } from "../../../src/core/raft/types.ts";
+import { encodeMessage, frameHeaderBytes } from "../../../src/node/transport/frame.ts";
 import type { Report } from "../checks/finding.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";

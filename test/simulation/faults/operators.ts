@@ -1,14 +1,14 @@
-import { unreachable } from "../../../src/base/assert.ts";
-import { anyone } from "../../../src/machine/caller.ts";
-import { membersOf } from "../../../src/raft/members.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
+import { membersOf } from "../../../src/core/raft/members.ts";
 import type {
   MemberAddress,
   Membership,
   MembershipChange,
   NodeId,
-} from "../../../src/raft/types.ts";
-import type { Driver } from "../../../src/replica/driver.ts";
-import type { LeadershipTransferResult } from "../../../src/replica/leadership-transfers.ts";
+} from "../../../src/core/raft/types.ts";
+import type { Driver } from "../../../src/core/replica/driver.ts";
+import type { LeadershipTransferResult } from "../../../src/core/replica/leadership-transfers.ts";
 import type { Report } from "../checks/finding.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";

@@ -1,4 +1,4 @@
-import type { MembershipChange, NodeId } from "../../../src/raft/types.ts";
+import type { MembershipChange, NodeId } from "../../../src/core/raft/types.ts";
 
 /**
  * A membership change that was requested and has no response yet. It may be in no log and still

@@ -5,8 +5,8 @@
  */
 
 import type { ApiLimits } from "../../../api/limits/defaults.ts";
-import { unreachable } from "../../../src/base/assert.ts";
-import type { ProtectionSettings } from "../../../src/settings/protections.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
+import type { ProtectionSettings } from "../../../src/node/settings/protections.ts";
 import type { MassDeletion } from "../clients/mass-deletion.ts";
 import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import type { DiskRates } from "../world/disk-model.ts";

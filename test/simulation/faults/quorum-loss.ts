@@ -5,22 +5,23 @@
  * The production logic either recovers from the survivor's log, or restores from its checkpoint.
  * The new cluster must also reject the renewals and the watches of the old one.
  */
-import { firstRevision } from "../../../src/backup/first-revision.ts";
-import { replayLog } from "../../../src/backup/recover-cluster.ts";
-import { assert, at } from "../../../src/base/assert.ts";
-import { clusterIdOf, storeIdOf } from "../../../src/bootstrap/formation.ts";
-import { restoreState } from "../../../src/machine/restore.ts";
-import { parseLeaseKey } from "../../../src/machine/state/keys.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
+
+import { assert, at } from "../../../src/core/base/assert.ts";
+import { restoreState } from "../../../src/core/machine/restore.ts";
+import { parseLeaseKey } from "../../../src/core/machine/state/keys.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import { StagedTables } from "../../../src/core/machine/state/staged-tables.ts";
 import {
   type TableReader,
   type TableWrite,
   tableNames,
-} from "../../../src/machine/state/tables.ts";
-import type { LeaseId } from "../../../src/machine/types.ts";
-import type { IdentityRecord } from "../../../src/storage/identity-file.ts";
-import { emptyHistory } from "../../../src/storage/incarnation-history.ts";
+} from "../../../src/core/machine/state/tables.ts";
+import type { LeaseId } from "../../../src/core/machine/types.ts";
+import { firstRevision } from "../../../src/node/backup/first-revision.ts";
+import { replayLog } from "../../../src/node/backup/recover-cluster.ts";
+import { clusterIdOf, storeIdOf } from "../../../src/node/bootstrap/formation.ts";
+import type { IdentityRecord } from "../../../src/node/storage/identity-file.ts";
+import { emptyHistory } from "../../../src/node/storage/incarnation-history.ts";
 import { type MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
 import type { Report } from "../checks/finding.ts";
 import {

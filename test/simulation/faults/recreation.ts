@@ -1,5 +1,5 @@
-import { storeIdOf } from "../../../src/bootstrap/formation.ts";
-import { type LeaseId, parseLeaseId } from "../../../src/machine/types.ts";
+import { type LeaseId, parseLeaseId } from "../../../src/core/machine/types.ts";
+import { storeIdOf } from "../../../src/node/bootstrap/formation.ts";
 import type { Finding } from "../checks/finding.ts";
 import type { NamedRequest } from "../clients/client-port.ts";
 import { replaceResources } from "../clients/fenced-resources.ts";

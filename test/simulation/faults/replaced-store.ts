@@ -3,12 +3,13 @@
  * use the old cluster's location without a takeover. The old nodes must serve until they see one,
  * also after a restart or an outage of the location, and must then grant no lock.
  */
-import { noLineage } from "../../../src/backup/lineage-file.ts";
-import { type Location, LocationUnavailable } from "../../../src/backup/location.ts";
-import { LocationCheck } from "../../../src/backup/location-check.ts";
-import { claim } from "../../../src/backup/takeover.ts";
-import { anyone } from "../../../src/machine/caller.ts";
-import type { KeyholdNode } from "../../../src/service/node.ts";
+
+import { anyone } from "../../../src/core/machine/caller.ts";
+import type { KeyholdNode } from "../../../src/core/service/node.ts";
+import { noLineage } from "../../../src/node/backup/lineage-file.ts";
+import { type Location, LocationUnavailable } from "../../../src/node/backup/location.ts";
+import { LocationCheck } from "../../../src/node/backup/location-check.ts";
+import { claim } from "../../../src/node/backup/takeover.ts";
 import type { Report } from "../checks/finding.ts";
 import type { Cluster } from "../world/cluster.ts";
 import type { SimNode } from "../world/sim-node.ts";

@@ -1,6 +1,6 @@
 /** Operator requests over the REST API. Any node accepts them and forwards them to the leader. */
-import { assert } from "../../../src/base/assert.ts";
-import type { MembershipChange, NodeId } from "../../../src/raft/types.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import type { MembershipChange, NodeId } from "../../../src/core/raft/types.ts";
 import type { Report } from "../checks/finding.ts";
 import { codeOf, type RestResponse } from "../clients/rest-codec.ts";
 import { messageOf } from "../world/node-world.ts";

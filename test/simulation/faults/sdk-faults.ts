@@ -2,7 +2,7 @@
  * Draws which runs have SDK programs, on how many machines, and the faults of their clocks,
  * processes and connections.
  */
-import { unreachable } from "../../../src/base/assert.ts";
+import { unreachable } from "../../../src/core/base/assert.ts";
 import { type ClockRegime, drawRate } from "../world/clock-model.ts";
 import { calmDisk } from "../world/disk-model.ts";
 import { calmNetwork } from "../world/network-model.ts";

@@ -7,7 +7,7 @@
  * Stale nodes therefore only connect. Their messages are dropped, and one that was accepted exits
  * after an election timeout.
  */
-import type { PeerDecision } from "../../../src/transport/incarnation.ts";
+import type { PeerDecision } from "../../../src/node/transport/incarnation.ts";
 import type { Report } from "../checks/finding.ts";
 import { DataDirectory, type DirectoryImage, newInstanceId } from "../world/data-directory.ts";
 import type { DiskModel } from "../world/disk-model.ts";

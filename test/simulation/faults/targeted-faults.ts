@@ -1,4 +1,4 @@
-import type { Role } from "../../../src/raft/types.ts";
+import type { Role } from "../../../src/core/raft/types.ts";
 import type { ClusterView } from "../world/cluster-view.ts";
 import { type RandomStream, randomStreams } from "../world/random.ts";
 import type { SimNode } from "../world/sim-node.ts";

@@ -1,5 +1,5 @@
 /** Clusters that start on the last release and are upgraded node by node. */
-import { clusterVersionMin, clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { clusterVersionMin, clusterVersionSupported } from "../../../src/core/machine/versions.ts";
 import { randomStreams } from "../world/random.ts";
 import type { Plan, ScheduleItem } from "./plan.ts";
 

@@ -4,14 +4,16 @@ export const configMutants: readonly Mutant[] = [
   {
     name: "purge-keeps-value",
     why: "The history of a key still returns a purged value.",
-    edits: [{ file: "src/machine/config/purge.ts", find: "value: new Uint8Array(),", replace: "" }],
+    edits: [
+      { file: "src/core/machine/config/purge.ts", find: "value: new Uint8Array(),", replace: "" },
+    ],
   },
   {
     name: "snapshot-shared-after-change",
     why: "A new watch gets the pages that another client read before a change, and misses it.",
     edits: [
       {
-        file: "src/service/watches/watch-hub.ts",
+        file: "src/core/service/watches/watch-hub.ts",
         find: "group.unchangedSince = null; this.watchesVisited",
         replace: "this.watchesVisited",
       },
@@ -22,7 +24,7 @@ export const configMutants: readonly Mutant[] = [
     why: "An approval applies a part of a change request.",
     edits: [
       {
-        file: "src/machine/commands/change-request-commands.ts",
+        file: "src/core/machine/commands/change-request-commands.ts",
         find: "|| proposedSize !== size",
         replace: "",
       },
@@ -33,7 +35,7 @@ export const configMutants: readonly Mutant[] = [
     why: "An approval undoes a write that was made after the review.",
     edits: [
       {
-        file: "src/machine/config/change-request-records.ts",
+        file: "src/core/machine/config/change-request-records.ts",
         find: "return (current?.modRevision ?? null) !== base;",
         replace: "return false;",
       },
@@ -44,7 +46,7 @@ export const configMutants: readonly Mutant[] = [
     why: "The record of a decided change request lacks its decision.",
     edits: [
       {
-        file: "src/machine/config/change-request-records.ts",
+        file: "src/core/machine/config/change-request-records.ts",
         find: "waiting: head.waiting - 1",
         replace: "waiting: head.waiting",
       },
@@ -55,7 +57,7 @@ export const configMutants: readonly Mutant[] = [
     why: "One principal alone changes a key that requires approval.",
     edits: [
       {
-        file: "src/machine/config/change-requests.ts",
+        file: "src/core/machine/config/change-requests.ts",
         find: "principalOf(review.proposer) !== principalOf(review.decidedBy)",
         replace: "true",
       },
@@ -66,7 +68,7 @@ export const configMutants: readonly Mutant[] = [
     why: "Every writer can override an approval.",
     edits: [
       {
-        file: "src/machine/config/overrides.ts",
+        file: "src/core/machine/config/overrides.ts",
         find: "!covers(writer.granted, permission)",
         replace: "false",
       },
@@ -77,7 +79,7 @@ export const configMutants: readonly Mutant[] = [
     why: "Only overrides are audited, so approval can be switched off without a record.",
     edits: [
       {
-        file: "src/machine/config/entries.ts",
+        file: "src/core/machine/config/entries.ts",
         find: "(override !== undefined || isRule(key))",
         replace: "(override !== undefined)",
       },
@@ -88,7 +90,7 @@ export const configMutants: readonly Mutant[] = [
     why: "A watch from an earlier revision receives a purged value.",
     edits: [
       {
-        file: "src/service/node.ts",
+        file: "src/core/service/node.ts",
         find: "onPurged: () => this.#hub.forgetHistory(),",
         replace: "",
       },
@@ -99,7 +101,7 @@ export const configMutants: readonly Mutant[] = [
     why: "A range delete reports success and leaves a key.",
     edits: [
       {
-        file: "src/machine/commands/range-delete.ts",
+        file: "src/core/machine/commands/range-delete.ts",
         find: "for (const deletion of deletions) writeDelete",
         replace: "for (const deletion of deletions.slice(0, 3)) writeDelete",
       },

@@ -10,7 +10,7 @@ export const exhaustiveMutants: readonly Mutant[] = [
     caughtBy,
     edits: [
       {
-        file: "src/raft/quarantine.ts",
+        file: "src/core/raft/quarantine.ts",
         find: "raft.commitIndex >= lost.lastIndex",
         replace: "raft.commitIndex >= lost.lastIndex - 1",
       },
@@ -21,7 +21,11 @@ export const exhaustiveMutants: readonly Mutant[] = [
     why: "An entry of the lost log's own term does not prove that the later ones are back.",
     caughtBy,
     edits: [
-      { file: "src/raft/quarantine.ts", find: "term > lost.term", replace: "term >= lost.term" },
+      {
+        file: "src/core/raft/quarantine.ts",
+        find: "term > lost.term",
+        replace: "term >= lost.term",
+      },
     ],
   },
   {
@@ -30,7 +34,7 @@ export const exhaustiveMutants: readonly Mutant[] = [
     caughtBy,
     edits: [
       {
-        file: "src/raft/divergence.ts",
+        file: "src/core/raft/divergence.ts",
         find: "const last = raft.log.lastIndex;",
         replace: "const last = commitIndex;",
       },
@@ -41,7 +45,11 @@ export const exhaustiveMutants: readonly Mutant[] = [
     why: "The commit index falls back to that of the snapshot.",
     caughtBy,
     edits: [
-      { file: "src/raft/divergence.ts", find: "Math.max(commitIndex, index)", replace: "index" },
+      {
+        file: "src/core/raft/divergence.ts",
+        find: "Math.max(commitIndex, index)",
+        replace: "index",
+      },
     ],
   },
   {
@@ -50,7 +58,7 @@ export const exhaustiveMutants: readonly Mutant[] = [
     caughtBy,
     edits: [
       {
-        file: "src/raft/follower.ts",
+        file: "src/core/raft/follower.ts",
         find: "if (termAt(raft, prevLogIndex) !== prevLogTerm) {",
         replace: "if (entries.length > 0 && termAt(raft, prevLogIndex) !== prevLogTerm) {",
       },

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-const file = "src/raft/reads.ts";
+const file = "src/core/raft/reads.ts";
 const search = "test/simulation/exhaustive/reads.slow.test.ts";
 const quorum = "hasQuorum(membershipOf(raft), (id) => id === self || id === sender)";
 

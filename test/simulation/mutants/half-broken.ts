@@ -7,7 +7,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     why: "A client of a node that is cut off from its peers reports old values as live.",
     edits: [
       {
-        file: "src/service/watches/freshness.ts",
+        file: "src/core/service/watches/freshness.ts",
         find: "return this.#asOfMs + this.#staleMs - nowMs;",
         replace: "return this.#staleMs;",
       },
@@ -57,7 +57,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
     why: "Renewals wait behind other clients' large values until the lock is lost.",
     edits: [
       {
-        file: "src/service/writes/write-window.ts",
+        file: "src/core/service/writes/write-window.ts",
         find: "this.#large = new Semaphore({ weight: { max: bytesMax } });",
         replace: "this.#large = new Semaphore({ weight: { max: 1000 * bytesMax } });",
       },

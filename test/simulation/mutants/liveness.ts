@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-const file = "src/raft/liveness.ts";
+const file = "src/core/raft/liveness.ts";
 const scenarios = "test/simulation/blocked-threads.test.ts";
 const leaderRule =
   "if (progress.silentTicks * raft.options.tickMs < stallMsMax) progress.recentActive = true;";
@@ -46,6 +46,8 @@ export const livenessMutants: readonly Mutant[] = [
     name: "signals-ignored",
     why: "A blocked main thread costs the leader its term.",
     caughtBy: scenarios,
-    edits: [{ file: "src/raft/step.ts", find: "onPeerStalled(raft, input.peer);", replace: "" }],
+    edits: [
+      { file: "src/core/raft/step.ts", find: "onPeerStalled(raft, input.peer);", replace: "" },
+    ],
   },
 ];

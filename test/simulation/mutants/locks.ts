@@ -6,7 +6,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A caller that makes up interruptions also repeats a tick that has finished.",
     edits: [
       {
-        file: "src/machine/commands/job-commands.ts",
+        file: "src/core/machine/commands/job-commands.ts",
         find: 'outcomeOf(draft, name, highest) !== "interrupted"',
         replace: 'outcomeOf(draft, name, highest) === "running"',
       },
@@ -17,7 +17,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "`locks.once` repeats a tick of a job if its key is absent.",
     edits: [
       {
-        file: "src/machine/jobs/legacy-key.ts",
+        file: "src/core/machine/jobs/legacy-key.ts",
         find: "claim.tick > highest.tick ||",
         replace: "claim.tick >= highest.tick ||",
       },
@@ -28,7 +28,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A scheduler catches up on a tick that was due while its job was paused.",
     edits: [
       {
-        file: "src/machine/commands/job-commands.ts",
+        file: "src/core/machine/commands/job-commands.ts",
         find: "isInPause(job, tick) || isBeforeResume(job, command)",
         replace: "false",
       },
@@ -39,7 +39,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A tick that was due before or between pauses is skipped as one of theirs.",
     edits: [
       {
-        file: "src/machine/jobs/pauses.ts",
+        file: "src/core/machine/jobs/pauses.ts",
         find: "from <= tick && tick <= to",
         replace: "tick <= to",
       },
@@ -50,12 +50,12 @@ export const lockMutants: readonly Mutant[] = [
     why: "A scheduler that has read a trigger starts it after it was cancelled.",
     edits: [
       {
-        file: "src/machine/commands/job-commands.ts",
+        file: "src/core/machine/commands/job-commands.ts",
         find: 'if (job.withdrawn?.includes(tick)) return skip("withdrawn");',
         replace: "",
       },
       {
-        file: "src/machine/jobs/transitions.ts",
+        file: "src/core/machine/jobs/transitions.ts",
         find: "triggers !== null && tick % 10 === 1",
         replace: "triggers !== null && tick < 0",
       },
@@ -66,7 +66,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A cancelled run counts as interrupted, so its tick starts again.",
     edits: [
       {
-        file: "src/machine/commands/job-holds.ts",
+        file: "src/core/machine/commands/job-holds.ts",
         find: '{ outcome: "failed", atMs:',
         replace: '{ outcome: "interrupted", atMs:',
       },
@@ -77,7 +77,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A triggered run counts as the highest tick, and rules out one that is due.",
     edits: [
       {
-        file: "src/machine/jobs/transitions.ts",
+        file: "src/core/machine/jobs/transitions.ts",
         find: "const isNew = !run.triggered && (",
         replace: "const isNew = (",
       },
@@ -88,7 +88,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "The start of a new tick drops an operator's request, which then never runs.",
     edits: [
       {
-        file: "src/machine/jobs/transitions.ts",
+        file: "src/core/machine/jobs/transitions.ts",
         find: 'return kind === "automatic" && !triggered;',
         replace: "return !triggered;",
       },
@@ -99,7 +99,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "The next run starts while a cancelled one is still stopping.",
     edits: [
       {
-        file: "src/machine/commands/job-controls.ts",
+        file: "src/core/machine/commands/job-controls.ts",
         find: "{ run, graceMs: run.graceMs ?? jobGraceMsDefault }",
         replace: "{ run }",
       },
@@ -134,7 +134,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A stale clock reading lets cluster time run fast, so leases expire early.",
     edits: [
       {
-        file: "src/replica/driver.ts",
+        file: "src/core/replica/driver.ts",
         find: 'inputs.unshift({ kind: "clock", monotonicMs: clock.monotonicMs(), wallTimeMs: clock.wallTimeMs() });',
         replace:
           'const memory = this as { readMs?: number };\n    if (memory.readMs === undefined || inputs.some((input) => input.kind === "tick")) memory.readMs = clock.monotonicMs();\n    inputs.unshift({ kind: "clock", monotonicMs: memory.readMs, wallTimeMs: clock.wallTimeMs() });',
@@ -146,7 +146,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "Cluster time follows the wall clock, which can jump.",
     edits: [
       {
-        file: "src/raft/cluster-time.ts",
+        file: "src/core/raft/cluster-time.ts",
         find: "return stamp(leader.clockStartMs + Math.floor(raft.monotonicMs - leader.clockStartMonotonicMs));",
         replace:
           "const wallMs = Math.max(0, Math.floor(raft.wallTimeMs - 1_767_225_600_000));\n  return toClusterTimeMs(Math.max(leader.clockStartMs, lastClusterTimeMs(raft), wallMs));",
@@ -158,7 +158,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A lease expires 100 ms before its deadline.",
     edits: [
       {
-        file: "src/machine/leases/expiry.ts",
+        file: "src/core/machine/leases/expiry.ts",
         find: "const below = deadlinesAfter(meta.clusterTimeMs);",
         replace:
           "const below = deadlinesAfter((meta.clusterTimeMs + 100) as typeof meta.clusterTimeMs);",
@@ -170,7 +170,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A renewed lease expires at its old deadline.",
     edits: [
       {
-        file: "src/machine/leases/leases.ts",
+        file: "src/core/machine/leases/leases.ts",
         find: 'draft.tables.delete("deadlines", leaseDeadlineKey(lease.deadlineMs, leaseId));',
         replace: "",
       },
@@ -181,13 +181,13 @@ export const lockMutants: readonly Mutant[] = [
     why: "Fencing tokens start again when the lock's record is deleted.",
     edits: [
       {
-        file: "src/machine/locks/locks.ts",
+        file: "src/core/machine/locks/locks.ts",
         find: "const fence = toFence(transaction.revision);",
         replace:
           "const grants = ((lock as { grants?: number }).grants ?? 0) + 1;\n  const fence = toFence(grants);",
       },
       {
-        file: "src/machine/locks/locks.ts",
+        file: "src/core/machine/locks/locks.ts",
         find: "writeLock(draft, name, { ...lock, holders: [...lock.holders, hold] });",
         replace:
           "writeLock(draft, name, { ...lock, holders: [...lock.holders, hold], grants } as LockRecord);",
@@ -199,7 +199,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A waiter gets a fencing token lower than that of the previous holder.",
     edits: [
       {
-        file: "src/machine/locks/locks.ts",
+        file: "src/core/machine/locks/locks.ts",
         find: "const fence = toFence(transaction.revision);",
         replace: "const fence = toFence(ticket ?? transaction.revision);",
       },
@@ -210,7 +210,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A new request overtakes the queue when the holder expires.",
     edits: [
       {
-        file: "src/machine/leases/endings.ts",
+        file: "src/core/machine/leases/endings.ts",
         find: "handOver(draft, one.name, one.hold, pending);",
         replace: 'if (end.reason !== "expired") handOver(draft, one.name, one.hold, pending);',
       },
@@ -221,7 +221,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "A compare-and-set accepts a newer revision.",
     edits: [
       {
-        file: "src/machine/commands/config-commands.ts",
+        file: "src/core/machine/commands/config-commands.ts",
         find: "return record?.modRevision === precondition.revision;",
         replace: "return (record?.modRevision ?? 0) >= precondition.revision;",
       },
@@ -232,7 +232,7 @@ export const lockMutants: readonly Mutant[] = [
     why: "Request ids are forgotten at once, so a retry runs twice.",
     edits: [
       {
-        file: "src/machine/limits.ts",
+        file: "src/core/machine/limits.ts",
         find: "export const requestsMax = 100_000;",
         replace: "export const requestsMax = 2;",
       },

@@ -10,7 +10,7 @@
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { messageOf } from "../../../src/base/assert.ts";
+import { messageOf } from "../../../src/core/base/assert.ts";
 import { configMutants } from "./config.ts";
 import { exhaustiveMutants } from "./exhaustive.ts";
 import { followerReadMutants } from "./follower-reads.ts";

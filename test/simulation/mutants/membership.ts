@@ -1,9 +1,9 @@
 import type { Mutant } from "./mutant.ts";
 
 const caughtBy = "test/simulation/autopilot.slow.test.ts";
-const discovery = "src/bootstrap/discovery.ts";
-const autopilot = "src/service/cluster/autopilot.ts";
-const permits = "src/service/cluster/stop-permits.ts";
+const discovery = "src/node/bootstrap/discovery.ts";
+const autopilot = "src/core/service/cluster/autopilot.ts";
+const permits = "src/core/service/cluster/stop-permits.ts";
 const sequence = "src/server/stop-serving.ts";
 const stopRuns = "test/simulation/stop.slow.test.ts";
 
@@ -50,7 +50,7 @@ export const membershipMutants: readonly Mutant[] = [
     caughtBy: "test/simulation/promotion.test.ts",
     edits: [
       {
-        file: "src/service/cluster/cluster-changes.ts",
+        file: "src/core/service/cluster/cluster-changes.ts",
         find: 'tables.get("nodes", learner) !== undefined',
         replace: "true",
       },
@@ -62,7 +62,7 @@ export const membershipMutants: readonly Mutant[] = [
     caughtBy: "test/simulation/lagging-member.slow.test.ts",
     edits: [
       {
-        file: "src/service/cluster/catch-up.ts",
+        file: "src/core/service/cluster/catch-up.ts",
         find: "driver.appendClockEntry()",
         replace: "status.commitIndex",
       },

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 const caughtBy = "test/simulation/programs";
-const sets = "src/machine/locks/sets.ts";
+const sets = "src/core/machine/locks/sets.ts";
 
 export const progressMutants: readonly Mutant[] = [
   {
@@ -31,7 +31,7 @@ export const progressMutants: readonly Mutant[] = [
   {
     name: "set-renewed-by-every-grant",
     why: "The sets of a dead process keep each other alive.",
-    edits: [{ file: "src/machine/locks/queue.ts", find: "&& !renewsLater", replace: "" }],
+    edits: [{ file: "src/core/machine/locks/queue.ts", find: "&& !renewsLater", replace: "" }],
   },
   {
     name: "set-granted-without-renewal",
@@ -42,7 +42,9 @@ export const progressMutants: readonly Mutant[] = [
     name: "set-granted-in-part",
     why: "A long poll ends with the first lock of its set.",
     caughtBy,
-    edits: [{ file: "src/service/node.ts", find: "isAllowed, progress }", replace: "isAllowed }" }],
+    edits: [
+      { file: "src/core/service/node.ts", find: "isAllowed, progress }", replace: "isAllowed }" },
+    ],
   },
   {
     name: "abort-awaits-cleanup",

@@ -1,8 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
 const caughtBy = "test/simulation/protections.slow.test.ts";
-const checks = "src/bootstrap/protections.ts";
-const instances = "src/service/cluster/instances.ts";
+const checks = "src/node/bootstrap/protections.ts";
+const instances = "src/core/service/cluster/instances.ts";
 
 export const protectionMutants: readonly Mutant[] = [
   {

@@ -6,7 +6,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "An entry of an older term is committed by counting replicas (§3.6.2).",
     edits: [
       {
-        file: "src/raft/replication.ts",
+        file: "src/core/raft/replication.ts",
         find: "if (termAt(raft, index) !== raft.currentTerm) return false;",
         replace: "",
       },
@@ -17,12 +17,12 @@ export const raftMutants: readonly Mutant[] = [
     why: "A heartbeat carries a commit index beyond the follower's match index.",
     edits: [
       {
-        file: "src/raft/replication.ts",
+        file: "src/core/raft/replication.ts",
         find: "toLogIndex(Math.min(progress.matchIndex, raft.commitIndex))",
         replace: "raft.commitIndex",
       },
       {
-        file: "src/raft/follower.ts",
+        file: "src/core/raft/follower.ts",
         find: "if (index <= raft.commitIndex) return;",
         replace: "if (index <= raft.commitIndex || index > raft.log.lastIndex) return;",
       },
@@ -33,7 +33,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A delayed AppendEntries removes newer entries (§3.5).",
     edits: [
       {
-        file: "src/raft/follower.ts",
+        file: "src/core/raft/follower.ts",
         find: "if (termAt(raft, entry.index) === entry.term) continue;",
         replace:
           "if (termAt(raft, entry.index) === entry.term) {\n      if (entry === entries.at(-1) && entry.index < raft.log.lastIndex) truncate(raft, toLogIndex(entry.index + 1));\n      continue;\n    }",
@@ -45,7 +45,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A power cut loses an entry that a follower acknowledged (§3.8).",
     edits: [
       {
-        file: "src/raft/follower.ts",
+        file: "src/core/raft/follower.ts",
         find: 'sendDurably(raft, from, { kind: "appendEntriesAccepted", matchIndex: lastNewIndex });',
         replace:
           'sendInDurableTerm(raft, from, { kind: "appendEntriesAccepted", matchIndex: lastNewIndex });',
@@ -57,7 +57,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A restarted node treats its whole log as committed.",
     edits: [
       {
-        file: "src/raft/raft.ts",
+        file: "src/core/raft/raft.ts",
         find: "commitIndex: appliedIndex,",
         replace: "commitIndex: log.lastIndex,",
       },
@@ -68,7 +68,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A read is served before its read index is applied.",
     edits: [
       {
-        file: "src/replica/read-index.ts",
+        file: "src/core/replica/read-index.ts",
         find: "if (index <= appliedIndex) for",
         replace: "if (index <= appliedIndex + 1000) for",
       },
@@ -79,12 +79,12 @@ export const raftMutants: readonly Mutant[] = [
     why: "A snapshot replaces newer committed state.",
     edits: [
       {
-        file: "src/raft/follower.ts",
+        file: "src/core/raft/follower.ts",
         find: "if (lastIncludedIndex > raft.commitIndex) {",
         replace: "if (lastIncludedIndex + 20 > raft.commitIndex) {",
       },
       {
-        file: "src/raft/follower.ts",
+        file: "src/core/raft/follower.ts",
         find: "if (termAt(raft, lastIncludedIndex) === lastIncludedTerm) commitUpTo",
         replace: "if (lastIncludedIndex < 0) commitUpTo",
       },
@@ -95,7 +95,7 @@ export const raftMutants: readonly Mutant[] = [
     why: "A proposal is repeated while its first copy can still commit.",
     edits: [
       {
-        file: "src/replica/proposals.ts",
+        file: "src/core/replica/proposals.ts",
         find: "pending.placedIn >= term) continue;",
         replace: "pending.placedIn > term) continue;",
       },

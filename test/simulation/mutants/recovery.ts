@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
-const stateCheck = "src/service/cluster/state-check.ts";
-const restore = "src/machine/restore.ts";
+const stateCheck = "src/core/service/cluster/state-check.ts";
+const restore = "src/core/machine/restore.ts";
 
 export const recoveryMutants: readonly Mutant[] = [
   {
@@ -20,7 +20,7 @@ export const recoveryMutants: readonly Mutant[] = [
     why: "A replica with a wrong role is confirmed, and never repaired.",
     edits: [
       {
-        file: "src/service/cluster/state-hash.ts",
+        file: "src/core/service/cluster/state-hash.ts",
         find: 'table !== "nodes"',
         replace: 'table !== "nodes" && table !== "roles"',
       },
@@ -38,7 +38,7 @@ export const recoveryMutants: readonly Mutant[] = [
     why: "A recovery loses the writes after the survivor's last checkpoint.",
     edits: [
       {
-        file: "src/backup/recover-cluster.ts",
+        file: "src/node/backup/recover-cluster.ts",
         find: "applyEntries(tables, [commands.open(entry)])",
         replace: "entry",
       },
@@ -65,7 +65,7 @@ export const recoveryMutants: readonly Mutant[] = [
     why: "A watch from the old store is not told that the store has changed.",
     edits: [
       {
-        file: "src/service/node.ts",
+        file: "src/core/service/node.ts",
         find: "storeId !== null && storeId !== currentStoreId",
         replace: "false",
       },
@@ -83,7 +83,7 @@ export const recoveryMutants: readonly Mutant[] = [
     why: "With a wrong clock, the new cluster issues fencing tokens that the lost majority issued.",
     edits: [
       {
-        file: "src/backup/first-revision.ts",
+        file: "src/node/backup/first-revision.ts",
         find: "known + revisionMargin",
         replace: "known + 1",
       },

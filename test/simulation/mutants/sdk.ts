@@ -104,7 +104,9 @@ export const sdkMutants: readonly Mutant[] = [
     name: "apply-ignores-follows",
     why: "A client's later writes pass one in the middle that must be retried.",
     caughtBy: "test/simulation/write-order.slow.test.ts",
-    edits: [{ file: "src/machine/apply.ts", find: "if (follows?.some(", replace: "if ([].some(" }],
+    edits: [
+      { file: "src/core/machine/apply.ts", find: "if (follows?.some(", replace: "if ([].some(" },
+    ],
   },
   {
     name: "end-of-a-run-overtakes-its-writes",

@@ -2,7 +2,7 @@ import type { Edit, Mutant } from "./mutant.ts";
 
 /** The results stay the same, but a read passes over the deleted rows before its first one. */
 const seeksReadDeletedRows: Edit = {
-  file: "src/machine/state/staged-tables.ts",
+  file: "src/core/machine/state/staged-tables.ts",
   find: "return parts.length === 1 &&",
   replace: `for (const [key] of this.#base.range(table, { ...range, limit: 2000 }))
       if (this.get(table, key) !== undefined) break;
@@ -10,7 +10,7 @@ const seeksReadDeletedRows: Edit = {
 };
 
 const compactionIsUnlimited: Edit = {
-  file: "src/machine/state/draft.ts",
+  file: "src/core/machine/state/draft.ts",
   find: "? work + workMax",
   replace: "? Number.POSITIVE_INFINITY",
 };

@@ -6,7 +6,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "A group commit stores the older of two hard states.",
     edits: [
       {
-        file: "src/replica/log-writer.ts",
+        file: "src/core/replica/log-writer.ts",
         find: "persist.hardState ?? this.#hardState;",
         replace: "this.#hardState ?? persist.hardState;",
       },
@@ -17,7 +17,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "The applied index reaches the disk without the state that it describes.",
     edits: [
       {
-        file: "src/replica/checkpointer.ts",
+        file: "src/core/replica/checkpointer.ts",
         find: "this.#disk.writeTables(frozen.writes, () => {",
         replace:
           'const rows = frozen.appliedIndex % 2 === 0 ? frozen.writes : frozen.writes.filter(({ table }) => table !== "meta");\n    this.#disk.writeTables(rows, () => {',
@@ -29,7 +29,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "The state on disk contains entries that the log on disk lacks.",
     edits: [
       {
-        file: "src/replica/checkpointer.ts",
+        file: "src/core/replica/checkpointer.ts",
         find: "if (frozen === undefined || this.#disk.log.term(frozen.appliedIndex) !== frozen.appliedTerm) return;",
         replace: "if (frozen === undefined) return;",
       },
@@ -40,7 +40,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "A snapshot of the state on disk claims the index of the state in memory.",
     edits: [
       {
-        file: "src/replica/driver.ts",
+        file: "src/core/replica/driver.ts",
         find: "this.#raft.snapshotMetaAt(this.#writer.durableAppliedIndex);",
         replace: "this.#raft.snapshotMetaAt(this.#appliedIndex);",
       },
@@ -50,7 +50,11 @@ export const storageMutants: readonly Mutant[] = [
     name: "cache-survives-snapshot",
     why: "Cached records outlive the state that a snapshot replaced.",
     edits: [
-      { file: "src/machine/state/staged-tables.ts", find: "this.#base.forget();", replace: "" },
+      {
+        file: "src/core/machine/state/staged-tables.ts",
+        find: "this.#base.forget();",
+        replace: "",
+      },
     ],
   },
   {
@@ -58,7 +62,7 @@ export const storageMutants: readonly Mutant[] = [
     why: "A read misses rows that are being written to disk.",
     edits: [
       {
-        file: "src/machine/state/staged-tables.ts",
+        file: "src/core/machine/state/staged-tables.ts",
         find: "this.#accumulating[table].get(key) ?? this.#inFlight?.[table].get(key);",
         replace: "this.#accumulating[table].get(key);",
       },
@@ -68,6 +72,6 @@ export const storageMutants: readonly Mutant[] = [
     name: "backlog-in-one-log-write",
     why: "One log write outlasts the election timeout on a slow disk, and a holder loses its lock.",
     caughtBy: "test/simulation/schedules.test.ts",
-    edits: [{ file: "src/service/store.ts", find: "2 * windowBytesMax", replace: "Infinity" }],
+    edits: [{ file: "src/core/service/store.ts", find: "2 * windowBytesMax", replace: "Infinity" }],
   },
 ];

@@ -5,7 +5,7 @@
  */
 import { transformSync } from "esbuild";
 import ts from "typescript";
-import { messageOf } from "../../../src/base/assert.ts";
+import { messageOf } from "../../../src/core/base/assert.ts";
 
 type Token = { readonly text: string; readonly start: number; readonly end: number };
 

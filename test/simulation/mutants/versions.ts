@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-const file = "src/service/version-check.ts";
+const file = "src/core/service/version-check.ts";
 
 /** The runs with mixed versions (`faults/upgrades.ts`) must catch these. */
 export const versionMutants: readonly Mutant[] = [

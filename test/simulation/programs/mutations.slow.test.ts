@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { clientSignatures } from "../../../openapi/client/arguments/signatures.ts";
 import { unwrap } from "../../../openapi/client/index.ts";
-import { storeIdOf } from "../../../src/bootstrap/formation.ts";
+import { storeIdOf } from "../../../src/node/bootstrap/formation.ts";
 import { seed } from "../../kit/replay.ts";
 import { sized } from "../../kit/size.ts";
 import { type CommittedFact, replay } from "../checks/committed-log.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { unwrap } from "../../../openapi/client/index.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
 import { scriptedWithSdk } from "../scripted-sdk.ts";
 
 async function start(stateBytesMax: number) {

@@ -33,7 +33,7 @@ type Queue = {
 /**
  * The virtual time that a process spends on its clients. It handles one input at a time, and the
  * others wait, even if their clients have given up. As under the production scheduler
- * (`src/flow/scheduler.ts`), handshakes get a fifth of a busy CPU, and Raft does not wait.
+ * (`src/core/flow/scheduler.ts`), handshakes get a fifth of a busy CPU, and Raft does not wait.
  */
 export class ClientWork {
   /** Multiplies every cost, so that a few clients load the node as a fleet would. */

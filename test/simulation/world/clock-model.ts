@@ -1,4 +1,4 @@
-import type { Clock } from "../../../src/replica/ports.ts";
+import type { Clock } from "../../../src/core/replica/ports.ts";
 import type { RandomStream } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 

@@ -1,6 +1,6 @@
 import type { CallNode, NodeCall } from "../../../api/ports.ts";
-import type { NodeId } from "../../../src/raft/types.ts";
-import type { ClusterInfo, DiscoveryRequest } from "../../../src/transport/cluster-info.ts";
+import type { NodeId } from "../../../src/core/raft/types.ts";
+import type { ClusterInfo, DiscoveryRequest } from "../../../src/node/transport/cluster-info.ts";
 import type { NetworkModel } from "./network-model.ts";
 import { callNode } from "./node-calls.ts";
 import type { Envelope } from "./peer-links.ts";

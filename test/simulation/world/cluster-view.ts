@@ -1,4 +1,4 @@
-import type { Membership } from "../../../src/raft/types.ts";
+import type { Membership } from "../../../src/core/raft/types.ts";
 import type { Invariants } from "../checks/invariants.ts";
 import type { Operators } from "../faults/operators.ts";
 import type { StaleNodes } from "../faults/stale-nodes.ts";

@@ -1,6 +1,6 @@
-import { assert, at, unreachable } from "../../../src/base/assert.ts";
-import { own } from "../../../src/base/objects.ts";
-import { type MemberAddress, type Membership, toNodeId } from "../../../src/raft/types.ts";
+import { assert, at, unreachable } from "../../../src/core/base/assert.ts";
+import { own } from "../../../src/core/base/objects.ts";
+import { type MemberAddress, type Membership, toNodeId } from "../../../src/core/raft/types.ts";
 import type { Report } from "../checks/finding.ts";
 import { Invariants } from "../checks/invariants.ts";
 import { TermLeaders } from "../checks/term-leaders.ts";

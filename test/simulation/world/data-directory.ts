@@ -1,9 +1,12 @@
-import { wantedRole } from "../../../src/raft/registered-ids.ts";
-import type { NodeId } from "../../../src/raft/types.ts";
-import type { IdentityRecord, IdentityStanding } from "../../../src/storage/identity-file.ts";
-import { emptyHistory, type IncarnationHistory } from "../../../src/storage/incarnation-history.ts";
-import type { PeerRecord } from "../../../src/storage/peers-file.ts";
-import type { InstanceSet } from "../../../src/transport/cluster-info.ts";
+import { wantedRole } from "../../../src/core/raft/registered-ids.ts";
+import type { NodeId } from "../../../src/core/raft/types.ts";
+import type { IdentityRecord, IdentityStanding } from "../../../src/node/storage/identity-file.ts";
+import {
+  emptyHistory,
+  type IncarnationHistory,
+} from "../../../src/node/storage/incarnation-history.ts";
+import type { PeerRecord } from "../../../src/node/storage/peers-file.ts";
+import type { InstanceSet } from "../../../src/node/transport/cluster-info.ts";
 import type { DiskImage, DiskModel } from "./disk-model.ts";
 import type { RandomStream } from "./random.ts";
 

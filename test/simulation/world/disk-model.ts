@@ -1,5 +1,5 @@
-import { assert } from "../../../src/base/assert.ts";
-import type { TableReader, TableWrite } from "../../../src/machine/state/tables.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import type { TableReader, TableWrite } from "../../../src/core/machine/state/tables.ts";
 import {
   type Entry,
   entryBytes,
@@ -8,10 +8,10 @@ import {
   type SnapshotMeta,
   toLogIndex,
   toTerm,
-} from "../../../src/raft/types.ts";
-import type { Disk, LogWrite } from "../../../src/replica/ports.ts";
-import { checkTableWrites } from "../../../src/storage/lmdb-tables.ts";
-import { checkLogWrite } from "../../../src/storage/log/segmented-log.ts";
+} from "../../../src/core/raft/types.ts";
+import type { Disk, LogWrite } from "../../../src/core/replica/ports.ts";
+import { checkTableWrites } from "../../../src/node/storage/lmdb-tables.ts";
+import { checkLogWrite } from "../../../src/node/storage/log/segmented-log.ts";
 import { bytesOf } from "../../contracts/memory-storage.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { ImageLog } from "./image-log.ts";

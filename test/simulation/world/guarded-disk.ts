@@ -1,4 +1,4 @@
-import type { Disk } from "../../../src/replica/ports.ts";
+import type { Disk } from "../../../src/core/replica/ports.ts";
 import type { DiskModel } from "./disk-model.ts";
 
 /** Starts a write, and calls `done` only if the process that issued it is still alive. */

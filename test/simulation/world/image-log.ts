@@ -1,4 +1,4 @@
-import { assert, at } from "../../../src/base/assert.ts";
+import { assert, at } from "../../../src/core/base/assert.ts";
 import {
   type Entry,
   entryBytes,
@@ -7,8 +7,8 @@ import {
   type SnapshotMeta,
   type Term,
   toLogIndex,
-} from "../../../src/raft/types.ts";
-import { CorruptRecord } from "../../../src/storage/errors.ts";
+} from "../../../src/core/raft/types.ts";
+import { CorruptRecord } from "../../../src/node/storage/errors.ts";
 
 /** The log on a simulated disk. Reading a corrupted entry throws. */
 export class ImageLog implements LogReader {

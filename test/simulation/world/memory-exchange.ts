@@ -6,7 +6,7 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import type { App } from "../../../api/app.ts";
 import type { AppResponse } from "../../../api/http/native-classes.ts";
-import { assert } from "../../../src/base/assert.ts";
+import { assert } from "../../../src/core/base/assert.ts";
 
 /** A socket whose peer accepts all data at once. */
 class MemoryConnection extends Duplex {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { at } from "../../../src/base/assert.ts";
+import { at } from "../../../src/core/base/assert.ts";
 import {
   type Entry,
   type Membership,
@@ -9,8 +9,8 @@ import {
   toLogIndex,
   toNodeId,
   toTerm,
-} from "../../../src/raft/types.ts";
-import type { LogWrite } from "../../../src/replica/ports.ts";
+} from "../../../src/core/raft/types.ts";
+import type { LogWrite } from "../../../src/core/replica/ports.ts";
 import { shrink } from "../shrink.ts";
 import { ClockModel } from "./clock-model.ts";
 import { calmDisk, DiskModel, type DiskRates } from "./disk-model.ts";

@@ -1,5 +1,5 @@
-import { at, unreachable } from "../../../src/base/assert.ts";
-import { entryBytes, type Message } from "../../../src/raft/types.ts";
+import { at, unreachable } from "../../../src/core/base/assert.ts";
+import { entryBytes, type Message } from "../../../src/core/raft/types.ts";
 import type { RandomStream } from "./random.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { Slowdown, type Slowness } from "./slowdown.ts";

@@ -4,8 +4,8 @@
  */
 import { responseBytesMax } from "../../../api/http/node-call.ts";
 import type { CallNode, NodeCall, NodeCallError, NodeResponse } from "../../../api/ports.ts";
-import { err, ok, type Result } from "../../../src/base/result.ts";
-import { toNodeId } from "../../../src/raft/types.ts";
+import { err, ok, type Result } from "../../../src/core/base/result.ts";
+import { toNodeId } from "../../../src/core/raft/types.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { SimNode } from "./sim-node.ts";
 

@@ -1,4 +1,4 @@
-import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/raft/types.ts";
+import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/core/raft/types.ts";
 import { DiskModel } from "./disk-model.ts";
 import type { NodeView } from "./node-view.ts";
 import type { NodeWorld } from "./node-world.ts";

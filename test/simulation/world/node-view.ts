@@ -5,7 +5,7 @@ import type {
   Membership,
   Payload,
   Role,
-} from "../../../src/raft/types.ts";
+} from "../../../src/core/raft/types.ts";
 import type { Report } from "../checks/finding.ts";
 import { hashValue } from "./state-hash.ts";
 

@@ -2,7 +2,7 @@
  * Wraps the service for a simulated process's API. Whenever the service settles a promise or calls
  * back, the API's streams may have work to do, which must finish before the next simulated event.
  */
-import type { KeyholdService } from "../../../src/service/service.ts";
+import type { KeyholdService } from "../../../src/core/service/service.ts";
 
 /** Returns `service`, changed to call `touched` before each result reaches the API. */
 export function observedService(service: KeyholdService, touched: () => void): KeyholdService {

@@ -1,12 +1,12 @@
+import type { NodeId } from "../../../src/core/raft/types.ts";
+import type { KeyholdNode } from "../../../src/core/service/node.ts";
 import {
   createPeerChecker,
   type PeerChecker,
   type PeerCheckerOptions,
-} from "../../../src/bootstrap/peer-checker.ts";
-import type { NodeId } from "../../../src/raft/types.ts";
-import type { KeyholdNode } from "../../../src/service/node.ts";
-import type { PeerDecision, PeerIncarnation } from "../../../src/transport/incarnation.ts";
-import { IncarnationExchange } from "../../../src/transport/incarnation-exchange.ts";
+} from "../../../src/node/bootstrap/peer-checker.ts";
+import type { PeerDecision, PeerIncarnation } from "../../../src/node/transport/incarnation.ts";
+import { IncarnationExchange } from "../../../src/node/transport/incarnation-exchange.ts";
 
 /** One incarnation of a machine, as it presents itself to peers. */
 export type SimIncarnation = PeerIncarnation & { readonly index: number };

@@ -3,9 +3,9 @@
  * snapshot transfer.
  */
 
-import type { Established } from "../../../src/bootstrap/establish.ts";
-import type { DirectoryRecords } from "../../../src/bootstrap/ports.ts";
-import type { Timers } from "../../../src/replica/ports.ts";
+import type { Timers } from "../../../src/core/replica/ports.ts";
+import type { Established } from "../../../src/node/bootstrap/establish.ts";
+import type { DirectoryRecords } from "../../../src/node/bootstrap/ports.ts";
 import { DiedAtWrite } from "./data-directory.ts";
 import type { NodeWorld, Process } from "./node-world.ts";
 import { PeerLinks, type SimIncarnation } from "./peer-links.ts";

@@ -1,4 +1,4 @@
-import type { Clock, Timers } from "../../../src/replica/ports.ts";
+import type { Clock, Timers } from "../../../src/core/replica/ports.ts";
 import type { Scheduler, Timer } from "./scheduler.ts";
 
 export type TimerWorld = {

@@ -5,7 +5,7 @@
 import { uniformInt } from "pure-rand/distribution/uniformInt";
 import { xoroshiro128plus } from "pure-rand/generator/xoroshiro128plus";
 import type { JumpableRandomGenerator } from "pure-rand/types/JumpableRandomGenerator";
-import { assert, at } from "../../../src/base/assert.ts";
+import { assert, at } from "../../../src/core/base/assert.ts";
 
 /**
  * One stream of random numbers. The last bits of powers and logarithms differ between Node.js

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
+import { StagedTables } from "../../../src/core/machine/state/staged-tables.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { scripted } from "../scripted.ts";
 import { ReadTime } from "./read-time.ts";

@@ -1,5 +1,5 @@
-import { ReadMeter } from "../../../src/machine/state/read-meter.ts";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
+import { ReadMeter } from "../../../src/core/machine/state/read-meter.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
 
 /** About what it takes to find and decode a row in LMDB, and to copy a byte. */
 const msPerRow = 0.01;

@@ -1,6 +1,6 @@
-import { decodeMessage } from "../../../src/codec/message-codec.ts";
-import type { Message } from "../../../src/raft/types.ts";
-import { encodeMessage, frameHeaderBytes } from "../../../src/transport/frame.ts";
+import { decodeMessage } from "../../../src/core/codec/message-codec.ts";
+import type { Message } from "../../../src/core/raft/types.ts";
+import { encodeMessage, frameHeaderBytes } from "../../../src/node/transport/frame.ts";
 import type { Report } from "../checks/finding.ts";
 import { hashValue } from "./state-hash.ts";
 

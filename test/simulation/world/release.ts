@@ -1,6 +1,6 @@
-import { clusterVersionSupported } from "../../../src/machine/versions.ts";
-import { type SoftwareVersion, softwareVersion } from "../../../src/service/version-check.ts";
-import type { ProtectionSettings } from "../../../src/settings/protections.ts";
+import { clusterVersionSupported } from "../../../src/core/machine/versions.ts";
+import { type SoftwareVersion, softwareVersion } from "../../../src/core/service/version-check.ts";
+import type { ProtectionSettings } from "../../../src/node/settings/protections.ts";
 
 /**
  * The release that is installed on a machine. An earlier release is today's code, which announces

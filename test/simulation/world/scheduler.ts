@@ -1,4 +1,4 @@
-import { violated } from "../../../src/base/assert.ts";
+import { violated } from "../../../src/core/base/assert.ts";
 
 /** A scheduled event. `run` is null once it has run or was cancelled. */
 export type Timer = { readonly atMs: number; readonly sequence: number; run: (() => void) | null };

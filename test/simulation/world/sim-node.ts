@@ -1,12 +1,12 @@
-import { assert } from "../../../src/base/assert.ts";
-import type { Established } from "../../../src/bootstrap/establish.ts";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import type { Membership, Message, NodeId, Role } from "../../../src/raft/types.ts";
-import type { KeyholdNode } from "../../../src/service/node.ts";
-import { UnsupportedClusterVersion } from "../../../src/service/version-check.ts";
-import { options as settings } from "../../../src/settings/options.ts";
-import { CorruptRecord } from "../../../src/storage/errors.ts";
-import type { ClusterInfo, DiscoveryRequest } from "../../../src/transport/cluster-info.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import type { Membership, Message, NodeId, Role } from "../../../src/core/raft/types.ts";
+import type { KeyholdNode } from "../../../src/core/service/node.ts";
+import { UnsupportedClusterVersion } from "../../../src/core/service/version-check.ts";
+import type { Established } from "../../../src/node/bootstrap/establish.ts";
+import { options as settings } from "../../../src/node/settings/options.ts";
+import { CorruptRecord } from "../../../src/node/storage/errors.ts";
+import type { ClusterInfo, DiscoveryRequest } from "../../../src/node/transport/cluster-info.ts";
 import { addressOf } from "../faults/operators.ts";
 import { ClockModel } from "./clock-model.ts";
 import {

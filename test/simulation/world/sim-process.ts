@@ -3,17 +3,22 @@
  * service with its virtual-time ports.
  */
 
-import type { Established } from "../../../src/bootstrap/establish.ts";
-import { Scheduler as WorkScheduler } from "../../../src/flow/scheduler.ts";
-import type { RaftStatus, RaftView } from "../../../src/raft/node.ts";
-import { type Membership, type Message, toLogIndex, toNodeId } from "../../../src/raft/types.ts";
-import type { Disk } from "../../../src/replica/ports.ts";
+import { Scheduler as WorkScheduler } from "../../../src/core/flow/scheduler.ts";
+import type { RaftStatus, RaftView } from "../../../src/core/raft/node.ts";
+import {
+  type Membership,
+  type Message,
+  toLogIndex,
+  toNodeId,
+} from "../../../src/core/raft/types.ts";
+import type { Disk } from "../../../src/core/replica/ports.ts";
+import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/core/service/node.ts";
+import type { Established } from "../../../src/node/bootstrap/establish.ts";
+import { type ProtectionSettings, protectionsOf } from "../../../src/node/settings/protections.ts";
+import { CorruptRecord } from "../../../src/node/storage/errors.ts";
+import { findMismatch } from "../../../src/node/storage/state-checks.ts";
+import type { ClusterInfo } from "../../../src/node/transport/cluster-info.ts";
 import { stopServing } from "../../../src/server/stop-serving.ts";
-import { KeyholdNode, type NodeEvents, type NodePorts } from "../../../src/service/node.ts";
-import { type ProtectionSettings, protectionsOf } from "../../../src/settings/protections.ts";
-import { CorruptRecord } from "../../../src/storage/errors.ts";
-import { findMismatch } from "../../../src/storage/state-checks.ts";
-import type { ClusterInfo } from "../../../src/transport/cluster-info.ts";
 import { memorySchemaChecks } from "../../contracts/memory-schema-checks.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { DataDirectory } from "./data-directory.ts";

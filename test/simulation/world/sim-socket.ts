@@ -1,9 +1,9 @@
 import { InboundBacklog } from "../../../api/watch/inbound.ts";
 import type { Channel } from "../../../api/watch/socket-writer.ts";
 import type { WatchClient, WatchClients } from "../../../api/watch/watch-clients.ts";
-import { assert } from "../../../src/base/assert.ts";
-import type { ByteBudget } from "../../../src/flow/limits.ts";
-import { anyone } from "../../../src/machine/caller.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import type { ByteBudget } from "../../../src/core/flow/limits.ts";
+import { anyone } from "../../../src/core/machine/caller.ts";
 import { Lane } from "./lane.ts";
 
 /** Receives one parsed message. */

@@ -1,5 +1,5 @@
-import type { NodeId } from "../../../src/raft/types.ts";
-import type { Snapshots, Timers } from "../../../src/replica/ports.ts";
+import type { NodeId } from "../../../src/core/raft/types.ts";
+import type { Snapshots, Timers } from "../../../src/core/replica/ports.ts";
 import {
   type ChunkResponse,
   type SnapshotChannel,
@@ -7,7 +7,7 @@ import {
   type SnapshotTransferEvents,
   type SnapshotTransferOptions,
   type TransferEvent,
-} from "../../../src/replica/snapshots/snapshot-transfer.ts";
+} from "../../../src/core/replica/snapshots/snapshot-transfer.ts";
 import type { RunOptions } from "../faults/plan.ts";
 import type { DiskModel } from "./disk-model.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -1,8 +1,8 @@
-import type { NodeId } from "../../../src/raft/types.ts";
+import type { NodeId } from "../../../src/core/raft/types.ts";
 import type {
   ChunkHeader,
   ChunkResponse,
-} from "../../../src/replica/snapshots/snapshot-transfer.ts";
+} from "../../../src/core/replica/snapshots/snapshot-transfer.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { SimNode } from "./sim-node.ts";

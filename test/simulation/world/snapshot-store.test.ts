@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/raft/types.ts";
+import { toClusterTimeMs, toLogIndex, toTerm } from "../../../src/core/raft/types.ts";
 import { calmDisk, DiskModel } from "./disk-model.ts";
 import { GuardedDisk } from "./guarded-disk.ts";
 import { randomStreams } from "./random.ts";

@@ -1,11 +1,11 @@
-import { assert, unreachable } from "../../../src/base/assert.ts";
-import { type TableWrite, tableNames } from "../../../src/machine/state/tables.ts";
-import type { SnapshotMeta } from "../../../src/raft/types.ts";
+import { assert, unreachable } from "../../../src/core/base/assert.ts";
+import { type TableWrite, tableNames } from "../../../src/core/machine/state/tables.ts";
+import type { SnapshotMeta } from "../../../src/core/raft/types.ts";
 import type {
   SnapshotSink,
   SnapshotSource,
   SnapshotStore,
-} from "../../../src/replica/snapshots/snapshot-transfer.ts";
+} from "../../../src/core/replica/snapshots/snapshot-transfer.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import type { DiskModel, StateImage } from "./disk-model.ts";
 import { StateHash } from "./state-hash.ts";

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import type { TableWrite } from "../../../src/machine/state/tables.ts";
+import type { TableWrite } from "../../../src/core/machine/state/tables.ts";
 
 /** The row by which a replica diverges. `faults/divergence.ts` tracks it, and the hash omits it. */
 export const strayRow = { table: "roles", key: "stray" } as const;

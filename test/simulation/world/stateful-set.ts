@@ -3,16 +3,16 @@
  * address. Each data directory that a pod ever has is a `SimNode` of its own, whose member id is
  * fixed in advance, so all checks treat two instances as two members.
  */
-import { assert } from "../../../src/base/assert.ts";
-import { memberName } from "../../../src/base/member-name.ts";
-import { err, ok } from "../../../src/base/result.ts";
-import { awaitRemoval } from "../../../src/bootstrap/discovery.ts";
-import type { BootstrapPorts } from "../../../src/bootstrap/ports.ts";
-import { registeredId } from "../../../src/raft/registered-ids.ts";
-import { type NodeId, toNodeId } from "../../../src/raft/types.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import { memberName } from "../../../src/core/base/member-name.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import { registeredId } from "../../../src/core/raft/registered-ids.ts";
+import { type NodeId, toNodeId } from "../../../src/core/raft/types.ts";
+import type { AutopilotOptions } from "../../../src/core/service/cluster/autopilot.ts";
+import { awaitRemoval } from "../../../src/node/bootstrap/discovery.ts";
+import type { BootstrapPorts } from "../../../src/node/bootstrap/ports.ts";
+import type { Discovery } from "../../../src/node/settings/discovery.ts";
 import { memberState } from "../../../src/server/member-state.ts";
-import type { AutopilotOptions } from "../../../src/service/cluster/autopilot.ts";
-import type { Discovery } from "../../../src/settings/discovery.ts";
 import type { Report } from "../checks/finding.ts";
 import { addressOf } from "../faults/operators.ts";
 import type { RunOptions } from "../faults/plan.ts";

@@ -1,4 +1,4 @@
-import type { PeerDecision } from "../../../src/transport/incarnation.ts";
+import type { PeerDecision } from "../../../src/node/transport/incarnation.ts";
 import type { CallsWorld } from "./cluster-calls.ts";
 import type { Process } from "./node-world.ts";
 import type { Envelope, SimIncarnation } from "./peer-links.ts";

@@ -1,5 +1,5 @@
-import { assert } from "../../../src/base/assert.ts";
-import type { Disk } from "../../../src/replica/ports.ts";
+import { assert } from "../../../src/core/base/assert.ts";
+import type { Disk } from "../../../src/core/replica/ports.ts";
 import type { DiskModel } from "./disk-model.ts";
 import { GuardedDisk } from "./guarded-disk.ts";
 import type { NodeWorld, Process } from "./node-world.ts";

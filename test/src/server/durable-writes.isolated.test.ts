@@ -1,14 +1,14 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { ok } from "../../../src/base/result.ts";
+import { ok } from "../../../src/core/base/result.ts";
+import { writeIdentity } from "../../../src/node/storage/identity-file.ts";
 import { createFirstAdmin } from "../../../src/server/first-admin.ts";
 import { createSecretFile } from "../../../src/server/local-secret.ts";
 import { approveToken, proposeApproval } from "../../../src/server/recovery.ts";
-import { writeIdentity } from "../../../src/storage/identity-file.ts";
 import { canTrace, replacing, traceFiles } from "../../kit/file-calls.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
-import { member } from "../storage/fixtures.ts";
+import { member } from "../node/storage/fixtures.ts";
 
 describe.runIf(canTrace)("a secret is durable before anything relies on it", () => {
   const node = { nodeId: "a", signal: new AbortController().signal };

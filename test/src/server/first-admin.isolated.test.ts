@@ -10,13 +10,13 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { clusterVersionSupported } from "../../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../../src/core/machine/versions.ts";
+import type { KeyholdService } from "../../../src/core/service/service.ts";
 import {
   adminTokenFile,
   createFirstAdmin,
   readSuppliedToken,
 } from "../../../src/server/first-admin.ts";
-import type { KeyholdService } from "../../../src/service/service.ts";
 import { startRealNode } from "../../kit/api/real-node.ts";
 import { until } from "../../kit/until.ts";
 

@@ -1,7 +1,7 @@
 import { test, vi } from "vitest";
 import { rollBackAfterLockTraffic } from "./history-after-traffic.ts";
 
-vi.mock("../../../src/machine/limits.ts", async (original) => ({
+vi.mock("../../../src/core/machine/limits.ts", async (original) => ({
   ...(await original()),
   revisionsKeptMax: 100,
 }));

@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from "vitest";
 import { createClient } from "../../../openapi/client/index.ts";
+import { loadSettings } from "../../../src/node/settings/settings.ts";
 import { startNode } from "../../../src/server/start-node.ts";
-import { loadSettings } from "../../../src/settings/settings.ts";
 import { freePorts } from "../../kit/ports.ts";
 import { temporaryDirectory } from "../../kit/temporary-directory.ts";
 

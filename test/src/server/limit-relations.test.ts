@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { options } from "../../../src/node/settings/options.ts";
 import { assertLimitsFit } from "../../../src/server/limit-relations.ts";
-import { options } from "../../../src/settings/options.ts";
 import { testLimits } from "../../kit/api/limits.ts";
 
 const { watch } = testLimits;

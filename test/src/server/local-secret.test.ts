@@ -2,8 +2,8 @@ import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { loadSettings } from "../../../src/node/settings/settings.ts";
 import { withLocalSecret } from "../../../src/server/local-secret.ts";
-import { loadSettings } from "../../../src/settings/settings.ts";
 
 const joining = { KEYHOLD_JOIN: "http://127.0.0.1:7102" };
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { toLogIndex, toNodeId, toTerm } from "../../../src/raft/types.ts";
+import { toLogIndex, toNodeId, toTerm } from "../../../src/core/raft/types.ts";
 import { protocolErrorLog } from "../../../src/server/protocol-errors.ts";
 import { foreignHistoryAdvice } from "../../../src/server/retirement.ts";
 

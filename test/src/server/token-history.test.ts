@@ -2,17 +2,17 @@
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { err, ok } from "../../../src/base/result.ts";
-import { runQuery } from "../../../src/machine/reads/run-query.ts";
-import { restoreState } from "../../../src/machine/restore.ts";
-import { membersKey } from "../../../src/machine/state/keys.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import { runQuery } from "../../../src/core/machine/reads/run-query.ts";
+import { restoreState } from "../../../src/core/machine/restore.ts";
+import { membersKey } from "../../../src/core/machine/state/keys.ts";
+import { digestOf, partsOfToken, thisNode, tokenText } from "../../../src/core/service/service.ts";
+import { writeRecovery } from "../../../src/node/storage/recovery-file.ts";
 import { createFirstAdmin } from "../../../src/server/first-admin.ts";
 import { proposeApproval } from "../../../src/server/recovery.ts";
 import { activationOrigin } from "../../../src/server/token-history.ts";
-import { digestOf, partsOfToken, thisNode, tokenText } from "../../../src/service/service.ts";
-import { writeRecovery } from "../../../src/storage/recovery-file.ts";
 import { memoryDirectory } from "../../kit/temporary-directory.ts";
-import { MachineFixture } from "../machine/machine-fixture.ts";
+import { MachineFixture } from "../core/machine/machine-fixture.ts";
 
 const tokenOf = (id: string, letter: string) => ({
   id,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { toNodeId } from "../../../src/raft/types.ts";
+import { toNodeId } from "../../../src/core/raft/types.ts";
 import { transportLog } from "../../../src/server/transport-log.ts";
 
 const n2 = toNodeId("n2");

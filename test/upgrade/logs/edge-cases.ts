@@ -1,7 +1,7 @@
-/** Workloads for the rules in src/machine/versions.ts that random commands do not reach. */
-import type { CommandBody } from "../../../src/machine/command.ts";
-import { toNodeId } from "../../../src/raft/types.ts";
-import { make } from "../../src/machine/machine-fixture.ts";
+/** Workloads for the rules in src/core/machine/versions.ts that random commands do not reach. */
+import type { CommandBody } from "../../../src/core/machine/command.ts";
+import { toNodeId } from "../../../src/core/raft/types.ts";
+import { make } from "../../src/core/machine/machine-fixture.ts";
 import { membershipOf } from "./recorded-log.ts";
 import type { Recorder } from "./recorder.ts";
 

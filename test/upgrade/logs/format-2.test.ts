@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { readMeta } from "../../../src/machine/state/meta.ts";
-import { Converter } from "../../../src/migration/converter.ts";
-import { applyFormat2, writeInitialRows } from "../../../src/migration/format-2/machine.ts";
-import { Overlay } from "../../../src/migration/format-2/overlay.ts";
-import { type RowChange, tables } from "../../../src/migration/format-2/types.ts";
+import { readMeta } from "../../../src/core/machine/state/meta.ts";
+import { Converter } from "../../../src/node/migration/converter.ts";
+import { applyFormat2, writeInitialRows } from "../../../src/node/migration/format-2/machine.ts";
+import { Overlay } from "../../../src/node/migration/format-2/overlay.ts";
+import { type RowChange, tables } from "../../../src/node/migration/format-2/types.ts";
 import { membership } from "../../contracts/entries.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
-import { stateHash } from "../../src/machine/state-hash.ts";
+import { stateHash } from "../../src/core/machine/state-hash.ts";
 import { readRecording } from "../recordings.ts";
 
 const everything = { from: "", below: "\u{10ffff}" };

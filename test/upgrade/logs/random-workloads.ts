@@ -1,13 +1,13 @@
 /** The histories of the model tests and the simulator's scenarios, as workloads to record. */
 import * as fc from "fast-check";
-import { isReserved } from "../../../src/machine/rule-keys.ts";
+import { isReserved } from "../../../src/core/machine/rule-keys.ts";
 import "../../kit/seed.ts";
 import * as admin from "../../simulation/clients/admin-scenarios.ts";
 import { withJob } from "../../simulation/clients/job-scenario.ts";
 import type { Scenario } from "../../simulation/clients/scenario.ts";
 import { randomStreams } from "../../simulation/world/random.ts";
-import * as histories from "../../src/machine/histories.ts";
-import { NaiveModel } from "../../src/machine/naive-model.ts";
+import * as histories from "../../src/core/machine/histories.ts";
+import { NaiveModel } from "../../src/core/machine/naive-model.ts";
 import { setQuota, type Workload } from "./edge-cases.ts";
 import type { Recorder, Request } from "./recorder.ts";
 

@@ -1,7 +1,7 @@
 // Records what this checkout makes of logs at its newest cluster version:
 //
 //     node test/upgrade/logs/record.ts
-import { clusterVersionSupported as clusterVersion } from "../../../src/machine/versions.ts";
+import { clusterVersionSupported as clusterVersion } from "../../../src/core/machine/versions.ts";
 import { saveRecording } from "../recordings.ts";
 import { edgeCases } from "./edge-cases.ts";
 import { randomWorkloads } from "./random-workloads.ts";

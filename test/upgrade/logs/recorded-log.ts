@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import type { TableReader } from "../../../src/machine/state/tables.ts";
-import { type Entry, type Membership, toNodeId } from "../../../src/raft/types.ts";
-import { firstSlice, hashSlice } from "../../../src/service/cluster/state-hash.ts";
+import type { TableReader } from "../../../src/core/machine/state/tables.ts";
+import { type Entry, type Membership, toNodeId } from "../../../src/core/raft/types.ts";
+import { firstSlice, hashSlice } from "../../../src/core/service/cluster/state-hash.ts";
 
 /** A log from index 1, with what a release made of it. */
 export type RecordedLog = {

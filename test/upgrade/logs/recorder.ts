@@ -1,9 +1,13 @@
-import { decodeCommands, encodeBatch, encodeCommand } from "../../../src/codec/command-codec.ts";
-import { applyEntries } from "../../../src/machine/apply.ts";
-import type { PrincipalCaller } from "../../../src/machine/caller.ts";
-import type { CommandBody } from "../../../src/machine/command.ts";
-import { definitionOf } from "../../../src/machine/commands/table.ts";
-import { readMeta, writeInitialState } from "../../../src/machine/state/meta.ts";
+import {
+  decodeCommands,
+  encodeBatch,
+  encodeCommand,
+} from "../../../src/core/codec/command-codec.ts";
+import { applyEntries } from "../../../src/core/machine/apply.ts";
+import type { PrincipalCaller } from "../../../src/core/machine/caller.ts";
+import type { CommandBody } from "../../../src/core/machine/command.ts";
+import { definitionOf } from "../../../src/core/machine/commands/table.ts";
+import { readMeta, writeInitialState } from "../../../src/core/machine/state/meta.ts";
 import { MemoryTables } from "../../contracts/memory-tables.ts";
 import { hashOf, initialState, type LogPart, outcomeText } from "./recorded-log.ts";
 

@@ -2,13 +2,13 @@
 // cluster version at which they were written. A difference from the recording makes replicas
 // diverge, so never record a released version again to make this pass.
 import { expect, test } from "vitest";
-import { applyEntries } from "../../../src/machine/apply.ts";
-import { writeInitialState } from "../../../src/machine/state/meta.ts";
-import { StagedTables } from "../../../src/machine/state/staged-tables.ts";
-import { clusterVersionSupported } from "../../../src/machine/versions.ts";
-import { toNodeId } from "../../../src/raft/types.ts";
-import { softwareVersion, VersionCheck } from "../../../src/service/version-check.ts";
-import { Commands } from "../../../src/service/writes/commands.ts";
+import { applyEntries } from "../../../src/core/machine/apply.ts";
+import { writeInitialState } from "../../../src/core/machine/state/meta.ts";
+import { StagedTables } from "../../../src/core/machine/state/staged-tables.ts";
+import { clusterVersionSupported } from "../../../src/core/machine/versions.ts";
+import { toNodeId } from "../../../src/core/raft/types.ts";
+import { softwareVersion, VersionCheck } from "../../../src/core/service/version-check.ts";
+import { Commands } from "../../../src/core/service/writes/commands.ts";
 import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
 import { readRecording } from "../recordings.ts";
 import { hashOf, initialState, outcomeText, type RecordedLog } from "./recorded-log.ts";

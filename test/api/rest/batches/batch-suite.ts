@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from "vitest";
 import { defaultApiLimits } from "../../../../api/limits/defaults.ts";
-import { parseLeaseId, toRevision } from "../../../../src/service/service.ts";
+import { parseLeaseId, toRevision } from "../../../../src/core/service/service.ts";
 import { checkSchema } from "../../../kit/api/contract-recorder.ts";
 import type { Fault } from "../../../kit/api/faulty-service.ts";
 import {

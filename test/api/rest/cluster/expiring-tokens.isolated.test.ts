@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
-import { digestOf, thisNode, tokenText } from "../../../../src/service/service.ts";
+import { digestOf, thisNode, tokenText } from "../../../../src/core/service/service.ts";
 import { sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
-import { provider } from "../../../src/security/jwt/provider.ts";
+import { provider } from "../../../src/node/security/jwt/provider.ts";
 
 const secret = "e".repeat(43);
 

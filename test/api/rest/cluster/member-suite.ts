@@ -1,12 +1,12 @@
 // Membership changes and leadership transfers. A single leader covers real changes, and injected
 // results cover the other outcomes.
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
-import { at } from "../../../../src/base/assert.ts";
+import { at } from "../../../../src/core/base/assert.ts";
 import {
   type LeadershipTransferResult,
   type MembershipResult,
   toNodeId,
-} from "../../../../src/service/service.ts";
+} from "../../../../src/core/service/service.ts";
 import {
   type Answer,
   type Method,
@@ -15,7 +15,7 @@ import {
   type TestApi,
 } from "../../../kit/api/harness.ts";
 import { until } from "../../../kit/until.ts";
-import { startRawServer } from "../../../src/transport/raw-server.ts";
+import { startRawServer } from "../../../src/node/transport/raw-server.ts";
 
 const address = { peerUrl: "http://127.0.0.1:9", apiUrl: "http://127.0.0.1:19" };
 const learner = (id: string, port = 9) => ({

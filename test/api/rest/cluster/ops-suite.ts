@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { describe, expect, test } from "vitest";
 import { document } from "../../../../openapi/generated/document.ts";
-import { toNodeId } from "../../../../src/service/service.ts";
+import { toNodeId } from "../../../../src/core/service/service.ts";
 import { send, startApi, type TestApi } from "../../../kit/api/harness.ts";
 
 /** A server that responds to every request with `status`. */

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { createWaitingServer } from "../../../../api/http/waiting-server.ts";
 import { createClient } from "../../../../openapi/client/index.ts";
-import { surveyOf } from "../../../../src/isomorphic/doctor/survey.ts";
+import { surveyOf } from "../../../../src/tools/shared/doctor/survey.ts";
 import { startApi } from "../../../kit/api/harness.ts";
 import { freePorts } from "../../../kit/ports.ts";
 

@@ -1,7 +1,7 @@
-// The sign-on routes, with a stand-in for the relay. test/api/ui has the flows against a real
+// The sign-on routes, with a stand-in for the relay. test/src/tools/console has the flows against a real
 // provider.
 import { expect, onTestFinished, test } from "vitest";
-import { err, ok } from "../../../../src/base/result.ts";
+import { err, ok } from "../../../../src/core/base/result.ts";
 import { send, startApi, type TestApi } from "../../../kit/api/harness.ts";
 
 const settings = {

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { toRevision } from "../../../../src/service/service.ts";
+import { toRevision } from "../../../../src/core/service/service.ts";
 import { checkSchema } from "../../../kit/api/contract-recorder.ts";
 import { send, sendRaw, startApi, type TestApi } from "../../../kit/api/harness.ts";
 

@@ -1,10 +1,10 @@
 /** The override, the changes of rules and the filters of activity, through the SDK and the routes. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import type { Grant } from "../../../../src/service/service.ts";
+import type { Grant } from "../../../../src/core/service/service.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { send } from "../../../kit/api/harness.ts";
-import { make } from "../../../src/machine/machine-fixture.ts";
+import { make } from "../../../src/core/machine/machine-fixture.ts";
 
 let guarded: GuardedApi;
 let admin: KeyholdClient;

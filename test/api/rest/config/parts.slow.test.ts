@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import { thisNode } from "../../../../src/machine/caller.ts";
-import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
-import { purgeVersions } from "../../../../src/service/service.ts";
+import { thisNode } from "../../../../src/core/machine/caller.ts";
+import { clusterVersionSupported } from "../../../../src/core/machine/versions.ts";
+import { purgeVersions } from "../../../../src/core/service/service.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { beginDelete } from "../../../kit/unfinished-delete.ts";
 import { until } from "../../../kit/until.ts";

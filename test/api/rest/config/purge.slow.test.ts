@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import { valueBytesMax } from "../../../../src/machine/limits.ts";
-import type { Grant } from "../../../../src/service/service.ts";
+import { valueBytesMax } from "../../../../src/core/machine/limits.ts";
+import type { Grant } from "../../../../src/core/service/service.ts";
 import { type GuardedApi, sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { callEtcd, listenEtcd } from "../../etcd/etcd-calls.ts";
 

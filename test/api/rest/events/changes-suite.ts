@@ -1,6 +1,6 @@
 import { get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
-import { toRevision } from "../../../../src/service/service.ts";
+import { toRevision } from "../../../../src/core/service/service.ts";
 import { send, startApi, type TestApi } from "../../../kit/api/harness.ts";
 import { ttlMs } from "../../../kit/api/samples.ts";
 

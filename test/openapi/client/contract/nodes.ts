@@ -1,9 +1,9 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createClient } from "../../../../openapi/client/index.ts";
-import { clusterVersionSupported } from "../../../../src/machine/versions.ts";
+import { clusterVersionSupported } from "../../../../src/core/machine/versions.ts";
+import { loadSettings } from "../../../../src/node/settings/settings.ts";
 import { startNode } from "../../../../src/server/start-node.ts";
-import { loadSettings } from "../../../../src/settings/settings.ts";
 import { freePorts } from "../../../kit/ports.ts";
 import { until } from "../../../kit/until.ts";
 import { parentFolder } from "../test-cluster-clients.ts";

@@ -7,7 +7,7 @@ import {
   createClient,
   type KeyholdClient,
 } from "../../../../openapi/client/index.ts";
-import type { Grant } from "../../../../src/service/service.ts";
+import type { Grant } from "../../../../src/core/service/service.ts";
 import { seed } from "../../../kit/replay.ts";
 import { until } from "../../../kit/until.ts";
 import { randomStreams } from "../../../simulation/world/random.ts";

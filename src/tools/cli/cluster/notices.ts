@@ -1,0 +1,58 @@
+/** Reports what a write keeps or leaves behind. Only a lost protection stops the write. */
+import type { KeyholdClient } from "../../../../openapi/client/index.ts";
+import { lookup } from "../../shared/notices/common.ts";
+import { type KeyLease, leaseNotices, readTimesLeft } from "../../shared/notices/leases.ts";
+import {
+  type CopiedKey,
+  lostProtection,
+  rulesLeftBehind,
+} from "../../shared/notices/rules-left-behind.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { fail, failWith, say } from "../terminal/messages.ts";
+import { formatDuration } from "../terminal/text.ts";
+
+export async function sayKeptLeases(
+  client: KeyholdClient,
+  keys: readonly KeyLease[],
+): Promise<void> {
+  for (const line of leaseNotices(keys, await readTimesLeft(client, keys, formatDuration)))
+    say(line);
+}
+
+/** For a write whose response does not name the lease. The caller may be unable to read the key. */
+export async function sayIfOnLease(client: KeyholdClient, key: string): Promise<void> {
+  // Unlike a get, this does not transfer the value.
+  const read = await client.config.list({ prefix: key, keysOnly: true, limit: 1, ...lookup });
+  if (read.ok)
+    await sayKeptLeases(
+      client,
+      read.value.items.filter((item) => item.key === key),
+    );
+}
+
+export async function sayRulesLeftBehind(
+  client: KeyholdClient,
+  copies: readonly CopiedKey[],
+): Promise<void> {
+  for (const line of await rulesLeftBehind(client, copies)) say(`Warning: ${line}`);
+}
+
+export async function rejectLostProtection(
+  client: KeyholdClient,
+  copies: readonly CopiedKey[],
+  options: { readonly moves: boolean; readonly canExclude?: true },
+): Promise<Exit | undefined> {
+  const lost = await lostProtection(client, copies, options);
+  if (!lost.ok) return failWith("reading the policies", lost.error);
+  if (lost.value === undefined) return undefined;
+  const how = options.canExclude ? " with --exclude" : "";
+  return fail("usage", `nothing was written. ${lost.value}${how}`);
+}
+
+/** The node would accept these writes, because they name the revisions that they replace. */
+export function failWeakening(weakened: readonly string[], alternative = ""): Exit {
+  return fail(
+    "usage",
+    `nothing was written: that would remove ${weakened.join(", ")}. To change or remove single rules, use \`keyhold policy update\`${alternative}`,
+  );
+}

@@ -1,0 +1,144 @@
+import { resolve } from "node:path";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { maskedUrl } from "../../../../openapi/client/base/masked-url.ts";
+import { defined } from "../../../../openapi/client/options.ts";
+import { messageOf } from "../../../core/base/assert.ts";
+import {
+  type Context,
+  type Contexts,
+  contextsFile,
+  noContext,
+  readContexts,
+  writeContexts,
+} from "../cluster/contexts.ts";
+import { setExit } from "../cluster/session.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { urls } from "../terminal/flag-values.ts";
+import { examples, fail, say } from "../terminal/messages.ts";
+import { type Format, formats, print } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
+
+export function defineContext(command: Command): void {
+  command
+    .command("ls")
+    .description("list the contexts; * marks the current one")
+    .addOption(
+      new Option("-o, --output <format>", "output format").choices(formats).default("table"),
+    )
+    .addHelpText("after", examples("keyhold context ls"))
+    .action(async ({ output }: { readonly output: Format }) => {
+      const read = readContexts(contextsFile(process.env));
+      if (!read.ok) return setExit(fail("usage", read.error));
+      const { current, contexts } = read.value;
+      const items = Object.entries(contexts).map(([name, { endpoints }]) => ({
+        name,
+        current: name === current,
+        endpoints,
+      }));
+      if (items.length === 0)
+        say(
+          "No contexts are saved. Create one with: keyhold context set prod http://10.0.0.1:7001",
+        );
+      await print(
+        {
+          data: items,
+          items,
+          raw: items.map(({ name }) => name).join("\n"),
+          human: {
+            headers: ["", "CONTEXT", column.whole("ENDPOINTS", "below")],
+            rows: items.map((item) => [
+              item.current ? "*" : "",
+              item.name,
+              item.endpoints.map(maskedUrl).join(","),
+            ]),
+          },
+        },
+        output,
+      );
+    });
+  command
+    .command("set")
+    .description("create or replace a context; it becomes current if no other context is")
+    .argument("<name>", "context name", newName)
+    .argument("<urls>", "comma-separated API URLs of the nodes", urls)
+    .option("--ca <file>", "PEM file of the CA that signed the nodes' certificates", (file) =>
+      resolve(file),
+    )
+    .option("--token <token>", "authentication token, or @FILE to read it from a file", fullPath)
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold context set prod http://10.0.0.1:7001,http://10.0.0.2:7001",
+        "keyhold context set prod https://n1.example.org:7001 --ca ca.crt",
+      ),
+    )
+    .action(
+      (name: string, endpoints: readonly string[], { ca, token }: Pick<Context, "ca" | "token">) =>
+        change(({ current, contexts }) => ({
+          current: current ?? name,
+          contexts: {
+            ...contexts,
+            [name]: { endpoints, ...defined({ ca, token }) },
+          },
+        })),
+    );
+  command
+    .command("use")
+    .description("set the current context")
+    .argument("<name>", "context name")
+    .addHelpText("after", examples("keyhold context use prod"))
+    .action((name: string) => {
+      if ((process.env["KEYHOLD_CONTEXT"] || name) !== name)
+        return setExit(
+          fail("usage", `KEYHOLD_CONTEXT would overrule context ${name}. Unset the variable first`),
+        );
+      change(({ contexts }) =>
+        Object.hasOwn(contexts, name) ? { current: name, contexts } : name,
+      );
+    });
+  command
+    .command("rm")
+    .description("delete a context")
+    .argument("<name>", "context name")
+    .addHelpText("after", examples("keyhold context rm prod"))
+    .action((name: string) =>
+      change(({ current, contexts }) => {
+        if (!Object.hasOwn(contexts, name)) return name;
+        const { [name]: _, ...others } = contexts;
+        return { current: current === name ? null : current, contexts: others };
+      }),
+    );
+}
+
+function newName(name: string): string {
+  if (name === noContext) throw new InvalidArgumentError(`${noContext} stands for no context.`);
+  return name;
+}
+
+/** Makes a token file's path absolute, so that it works from any directory. */
+function fullPath(token: string): string {
+  return token.startsWith("@") ? `@${resolve(token.slice(1))}` : token;
+}
+
+/**
+ * Saves the contexts that `next` returns. If it returns a name instead, that context does not
+ * exist.
+ */
+function change(next: (contexts: Contexts) => Contexts | string): void {
+  const file = contextsFile(process.env);
+  setExit(changed(file, next));
+}
+
+function changed(file: string, next: (contexts: Contexts) => Contexts | string): Exit {
+  const read = readContexts(file);
+  if (!read.ok) return fail("usage", read.error);
+  const contexts = next(read.value);
+  if (typeof contexts === "string")
+    return fail("notFound", `context ${contexts} does not exist; see \`keyhold context ls\``);
+  try {
+    writeContexts(file, contexts);
+  } catch (error) {
+    return fail("cannotWrite", `cannot write ${file}: ${messageOf(error)}`);
+  }
+  return "ok";
+}

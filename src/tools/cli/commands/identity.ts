@@ -1,0 +1,468 @@
+import type { Command } from "commander";
+import type {
+  Grant,
+  IdentityWriteOptions,
+  KeyholdClient,
+} from "../../../../openapi/client/index.ts";
+import { defined } from "../../../../openapi/client/options.ts";
+import type { IdentityWritten } from "../../../../openapi/generated/types.ts";
+import { ok, type Result } from "../../../core/base/result.ts";
+import { authorOf } from "../../../core/machine/caller.ts";
+import {
+  type Difference,
+  differencePhrases,
+  grantsDifference,
+  grantText,
+  isUnchanged,
+  rolesDifference,
+} from "../../../core/machine/grants.ts";
+import { ifUnchanged } from "../../shared/access/compare-and-set.ts";
+import { parseGrant, parsePermissionQuery } from "../../shared/access/permission-syntax.ts";
+import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { integer, lifetime } from "../terminal/flag-values.ts";
+import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
+import { column } from "../terminal/table.ts";
+import { withGranted, withRevoked } from "./role-edits.ts";
+
+export function defineWhoami(command: Command): void {
+  withClusterFlags(command, "table")
+    .addHelpText(
+      "after",
+      examples("keyhold whoami", "keyhold whoami --token @.keyhold/n1/admin-token"),
+    )
+    .action(
+      onCluster<object, []>(async ({ client, print }) => {
+        const self = await client.identity.whoami();
+        if (!self.ok) return failWith("identity lookup", self.error);
+        const { principal, roles, grants, token } = self.value;
+        const until =
+          token === null || token.expiresAt === null ? "" : `, valid until ${token.expiresAt}`;
+        const human = [
+          `${authorOf(self.value)}, authenticated by ${token === null ? "a certificate or a JWT" : `token ${token.id}`}${until}`,
+          `roles        ${roles.join(" ") || "none"}`,
+          ...(grants.length === 0 ? ["none"] : grants.map(grantText)).map(
+            (grant, i) => (i === 0 ? "permissions" : "").padEnd(13) + grant,
+          ),
+        ];
+        const open =
+          "anonymous: authentication is disabled on this node, so every client has full access";
+        await print({
+          data: self.value,
+          raw: principal ?? "",
+          human: principal === null ? open : human,
+        });
+        return "ok";
+      }),
+    );
+}
+
+export function defineCan(command: Command): void {
+  withClusterFlags(command, "table")
+    .argument("<action>", "read, write, delete, acquire, break, manage or override")
+    .argument("<kind>", "config, lock, lease, cluster, identity or audit")
+    .argument("[name]", "key or lock name, or a prefix followed by * (default: all names)")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold can write config payments/pool",
+        "keyhold can acquire lock 'reports/*' && echo yes",
+      ),
+    )
+    .action(
+      onCluster<object, [string, string, string | undefined]>(
+        async ({ client, print }, verb, kind, name) => {
+          const query = parsePermissionQuery(verb, kind, name);
+          if (!query.ok) return fail("usage", query.error);
+          const result = await client.identity.can(query.value);
+          if (!result.ok) return failWith("permission check", result.error);
+          const { allowed } = result.value;
+          await print({ data: result.value, raw: String(allowed), human: allowed ? "yes" : "no" });
+          return allowed ? "ok" : "denied";
+        },
+      ),
+    );
+}
+
+export function defineRole(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list roles and their permissions")
+    .addHelpText("after", examples("keyhold role ls"))
+    .action(
+      onCluster<object, []>(async ({ client, print }) => {
+        const read = await allItems((next) => client.identity.roles({ limit: 1000, ...next }));
+        if (!read.ok) return failWith("listing roles", read.error);
+        const { items } = read.value;
+        await print({
+          data: items,
+          items,
+          raw: items.map(({ name }) => name).join("\n"),
+          human: {
+            headers: ["ROLE", column.wrapped("PERMISSIONS")],
+            rows: items.map(({ name, grants }) => [name, grants.map(grantText).join(" ")]),
+          },
+        });
+        return "ok";
+      }),
+    );
+  withPermissions(command.command("set"))
+    .description("create a role, or replace all of its permissions")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold role set billing 'read,write:config:billing/*' 'read,acquire:lock:billing/*'",
+      ),
+    )
+    .action(withGrants(setRole));
+  withPermissions(command.command("grant"))
+    .description("add permissions to a role, and keep its others")
+    .addHelpText("after", examples("keyhold role grant billing 'read:config:shared/*'"))
+    .action(
+      withGrants((session, name, grants) =>
+        editRole(session, name, (current) => ok(withGranted(current, grants))),
+      ),
+    );
+  withPermissions(command.command("revoke"))
+    .description("remove permissions from a role, including narrower ones, and keep its others")
+    .addHelpText("after", examples("keyhold role revoke billing 'write:config:billing/*'"))
+    .action(
+      withGrants((session, name, grants) =>
+        editRole(session, name, (current) => withRevoked(current, grants)),
+      ),
+    );
+  withClusterFlags(command.command("rm"), "table")
+    .description("delete a role that no principal has")
+    .argument("<name>", "role name")
+    .addHelpText("after", examples("keyhold role rm billing"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, name) => {
+        const deleted = await client.identity.deleteRole(name);
+        if (!deleted.ok) return failWith(name, deleted.error);
+        await print({ data: deleted.value, raw: name, human: `deleted role ${name}` });
+        return "ok";
+      }),
+    );
+}
+
+function withPermissions(command: Command): Command {
+  return withClusterFlags(command, "table")
+    .argument("<name>", "role name")
+    .argument(
+      "<permissions...>",
+      "each is ACTIONS:KIND or ACTIONS:KIND:NAME, where NAME is a key, a lock, or a prefix followed by *",
+    );
+}
+
+function withGrants(
+  run: (session: Session<object>, name: string, grants: readonly Grant[]) => Promise<Exit>,
+) {
+  return onCluster<object, [string, readonly string[]]>(async (session, name, texts) => {
+    const grants: Grant[] = [];
+    for (const text of texts) {
+      const grant = parseGrant(text);
+      if (!grant.ok) return fail("usage", grant.error);
+      grants.push(grant.value);
+    }
+    const exit = await run(session, name, grants);
+    // The node accepts `certs/*.example.org`, and cannot distinguish it from `logs/*.json`.
+    const literal = grants.find(({ exact, prefix }) => (exact ?? prefix)?.includes("*"));
+    if (exit === "ok" && literal !== undefined)
+      say(`Warning: the * inside ${grantText(literal)} matches only that character.`);
+    return exit;
+  });
+}
+
+async function grantsOf({ identity }: KeyholdClient, name: string) {
+  const all = await allItems((next) => identity.roles({ limit: 1000, ...next }));
+  return all.ok ? ok(all.value.items.find((role) => role.name === name)?.grants) : all;
+}
+
+async function rolesOf({ identity }: KeyholdClient, name: string) {
+  const all = await allItems((next) => identity.principals({ limit: 1000, ...next }));
+  return all.ok ? ok(all.value.items.find((principal) => principal.name === name)?.roles) : all;
+}
+
+function setRole(session: Session<object>, name: string, grants: readonly Grant[]): Promise<Exit> {
+  const { client } = session;
+  return replace(session, {
+    noun: "role",
+    name,
+    read: () => grantsOf(client, name),
+    write: (options) => client.identity.putRole(name, grants, options),
+    differenceFrom: (current) => grantsDifference(current, grants),
+  });
+}
+
+type Subject = { readonly noun: "role" | "principal"; readonly name: string };
+
+/** A replacement is not retried after a conflict, because it would undo the other change. */
+async function replace<Item>(
+  session: Session<object>,
+  change: Subject & {
+    readonly read: () => Promise<Result<readonly Item[] | undefined, Failure>>;
+    readonly write: (
+      options: IdentityWriteOptions<Item>,
+    ) => Promise<Result<IdentityWritten, Failure>>;
+    readonly differenceFrom: (current: readonly Item[]) => Difference;
+  },
+): Promise<Exit> {
+  const read = await change.read();
+  // `manage:identity` does not include `read:identity`.
+  if (!read.ok && read.error.code !== "permission_denied") return failWith(change.name, read.error);
+  const written = await (read.ok ? ifUnchanged(read.value, change.write) : change.write({}));
+  if (!written.ok) return failWith(change.name, written.error);
+  return report(
+    session,
+    change,
+    written.value,
+    read.ok ? change.differenceFrom(read.value ?? []) : {},
+  );
+}
+
+const editRoundsMax = 16;
+
+/** After a conflict, it edits the newer grants, so that both changes hold. */
+async function editRole(
+  session: Session<object>,
+  name: string,
+  edit: (current: readonly Grant[]) => Result<readonly Grant[], string>,
+): Promise<Exit> {
+  const { client } = session;
+  for (let round = 1; ; round++) {
+    const read = await grantsOf(client, name);
+    if (!read.ok) return failWith(name, read.error);
+    if (read.value === undefined)
+      return fail(
+        "notFound",
+        `the role ${name} does not exist; create it with \`keyhold role set\``,
+      );
+    const edited = edit(read.value);
+    if (!edited.ok) return fail("conflict", `nothing was changed: ${edited.error}`);
+    const written = await ifUnchanged(read.value, (options) =>
+      client.identity.putRole(name, edited.value, options),
+    );
+    if (written.ok)
+      return report(
+        session,
+        { noun: "role", name },
+        written.value,
+        grantsDifference(read.value, edited.value),
+      );
+    if (written.error.code !== "revision_mismatch" || round === editRoundsMax)
+      return failWith(name, written.error);
+  }
+}
+
+async function report(
+  { print }: Session<object>,
+  { noun, name }: Subject,
+  written: IdentityWritten,
+  difference: Partial<Difference>,
+): Promise<Exit> {
+  const isSame =
+    !written.created && difference.added?.length === 0 && difference.removed?.length === 0;
+  const changes = isSame ? "nothing changed" : differencePhrases(difference).join("; ");
+  const human = `${written.created ? "created" : "updated"} ${noun} ${name}${changes && `: ${changes}`}`;
+  await print({ data: { ...written, ...difference }, raw: name, human });
+  return "ok";
+}
+
+export function definePrincipal(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list principals and their roles")
+    .addHelpText("after", examples("keyhold principal ls"))
+    .action(
+      onCluster<object, []>(async ({ client, print }) => {
+        const read = await allItems((next) => client.identity.principals({ limit: 1000, ...next }));
+        if (!read.ok) return failWith("listing principals", read.error);
+        const { items } = read.value;
+        if (items.length === 0) say("No principals.");
+        await print({
+          data: items,
+          items,
+          raw: items.map(({ name }) => name).join("\n"),
+          human: {
+            headers: ["PRINCIPAL", column.wrapped("ROLES"), "LEASES"],
+            rows: items.map(({ name, roles, leases }) => [
+              name,
+              roles.join(" "),
+              leases === undefined ? "" : `${leases.count} of ${leases.max}`,
+            ]),
+          },
+        });
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("set"), "table")
+    .description("create a principal, or replace its roles")
+    .argument("<name>", "principal name")
+    .argument("[roles...]", "roles to assign; without any, the principal has no permissions")
+    .addHelpText("after", examples("keyhold principal set invoices billing"))
+    .action(
+      onCluster<object, [string, readonly string[]]>((session, name, roles) =>
+        replace(session, {
+          noun: "principal",
+          name,
+          read: () => rolesOf(session.client, name),
+          write: (options) => session.client.identity.putPrincipal(name, roles, options),
+          differenceFrom: (current) => rolesDifference(current, roles),
+        }),
+      ),
+    );
+  withClusterFlags(command.command("limit"), "table")
+    .description("limit a principal's leases, including those for its locks and lock waits")
+    .argument("<name>", "principal name")
+    .argument("<leases>", 'maximum number of leases, or "none" for no limit', (text) =>
+      text === "none" ? null : integer(0, 100_000)(text),
+    )
+    .addHelpText(
+      "after",
+      examples("keyhold principal limit invoices 100", "keyhold principal limit invoices none"),
+    )
+    .action(
+      onCluster<object, [string, number | null]>(async ({ client, print }, name, leasesMax) => {
+        const written = await client.identity.limitPrincipal(name, { leasesMax });
+        if (!written.ok) return failWith(name, written.error);
+        const human =
+          leasesMax === null
+            ? `${name} has no lease limit`
+            : `${name} has a lease limit of ${leasesMax}`;
+        await print({ data: written.value, raw: name, human });
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("rm"), "table")
+    .description(
+      "delete a principal and its tokens, and end its waits, rollouts and change requests",
+    )
+    .argument("<name>", "principal name")
+    .addHelpText("after", examples("keyhold principal rm invoices"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, name) => {
+        const deleted = await client.identity.deletePrincipal(name);
+        if (!deleted.ok) return failWith(name, deleted.error);
+        await print({
+          data: deleted.value,
+          raw: name,
+          human: `deleted principal ${name} and its tokens`,
+        });
+        return "ok";
+      }),
+    );
+}
+
+type CreateFlags = {
+  readonly role?: readonly string[];
+  readonly expires?: number;
+  readonly label?: string;
+};
+
+export function defineToken(command: Command): void {
+  withClusterFlags(command.command("ls"), "table")
+    .description("list tokens, without their secrets")
+    .addHelpText("after", examples("keyhold token ls"))
+    .action(
+      onCluster<object, []>(async ({ client, print }) => {
+        const read = await allItems((next) => client.identity.tokens({ limit: 1000, ...next }));
+        if (!read.ok) return failWith("listing tokens", read.error);
+        const { items } = read.value;
+        if (items.length === 0) say("No tokens.");
+        await print({
+          data: items,
+          items,
+          raw: items.map(({ id }) => id).join("\n"),
+          human: {
+            headers: [
+              "TOKEN",
+              "PRINCIPAL",
+              column.age("EXPIRES"),
+              column.age("CREATED", "omit"),
+              column.shortened("LABEL"),
+            ],
+            rows: items.map(({ id, principal, expiresAt, createdAt, label }) => [
+              ...[id, principal, expiresAt ?? "never"],
+              ...[createdAt, label ?? ""],
+            ]),
+          },
+        });
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("create"), "raw")
+    .description("create a token and print it once; the principal's other tokens stay valid")
+    .argument("<principal>", "principal that the token authenticates")
+    .option(
+      "--role <names...>",
+      "create the principal with these roles first; fails if it exists with different roles",
+    )
+    .option(
+      "--expires <time>",
+      "lifetime, such as 12h or 30d (default: valid until revoked)",
+      lifetime,
+    )
+    .option("--label <text>", "label to show in listings, such as where the token is used")
+    .addHelpText(
+      "after",
+      examples("keyhold token create invoices --role billing --expires 30d > token"),
+    )
+    .action(
+      onCluster<CreateFlags, [string]>(async ({ client, flags, print }, principal) => {
+        const { role, expires, label } = flags;
+        const made =
+          role === undefined ? "ok" : await makePrincipal(client, { name: principal, roles: role });
+        if (made !== "ok") return made;
+        const options = defined({ expiresInMs: expires, label });
+        const create = (condition = {}) =>
+          client.identity.createToken({ principal, ...options }, condition);
+        const created = await (role === undefined ? create() : ifUnchanged(role, create));
+        if (!created.ok) return failWith(principal, created.error);
+        await print({ data: created.value, raw: created.value.token, human: created.value.token });
+        return "ok";
+      }),
+    );
+  withClusterFlags(command.command("revoke"), "table")
+    .description("revoke a token on all nodes")
+    .argument(
+      "<id>",
+      "token ID from keyhold token ls: the part between the token's first two underscores",
+    )
+    .addHelpText("after", examples("keyhold token revoke 3f9c2d71a0b54e88"))
+    .action(
+      onCluster<object, [string]>(async ({ client, print }, id) => {
+        // An error about a whole token would print its secret.
+        const ownId = /^khk_([^_]+)_/.exec(id)?.[1];
+        if (ownId !== undefined)
+          return fail("usage", `nothing was revoked: pass only the token's ID, which is ${ownId}`);
+        const revoked = await client.identity.revokeToken(id);
+        if (!revoked.ok) return failWith(id, revoked.error);
+        await print({ data: revoked.value, raw: id, human: `revoked token ${id}` });
+        return "ok";
+      }),
+    );
+}
+
+/** Roles belong to the principal, so changing them would also affect its existing tokens. */
+async function makePrincipal(
+  client: KeyholdClient,
+  { name, roles }: { readonly name: string; readonly roles: readonly string[] },
+): Promise<Exit> {
+  const read = await rolesOf(client, name);
+  if (!read.ok) return failWith("listing principals", read.error);
+  const current = read.value;
+  if (current === undefined) {
+    const made = await ifUnchanged<readonly string[], Result<unknown, Failure>>(
+      undefined,
+      (options) => client.identity.putPrincipal(name, roles, options),
+    );
+    if (made.ok) return "ok";
+    // Another command has just created it, possibly with the same roles.
+    return made.error.code === "revision_mismatch"
+      ? makePrincipal(client, { name, roles })
+      : failWith(name, made.error);
+  }
+  if (isUnchanged(rolesDifference(current, roles))) return "ok";
+  return fail(
+    "usage",
+    `${name} already exists with different roles (${current.join(" ") || "none"}), which apply to all of its tokens. Choose another name, or change the roles with \`keyhold principal set\``,
+  );
+}

@@ -1,0 +1,512 @@
+import { type Command, Option } from "commander";
+import { endsWithSeparator } from "../../../../openapi/client/config/separator.ts";
+import { isJson } from "../../../../openapi/client/config/value.ts";
+import type {
+  ConfigEntry,
+  Expectation,
+  GetOptions,
+  Guard,
+  KeyholdClient,
+} from "../../../../openapi/client/index.ts";
+import { defined } from "../../../../openapi/client/options.ts";
+import { ExactNumber } from "../../../core/base/exact-json.ts";
+import { err, ok, type Result } from "../../../core/base/result.ts";
+import { valueBytesMax } from "../../../core/machine/limits.ts";
+import { utf8Of } from "../../../node/formats/text.ts";
+import { mask } from "../../shared/access/sensitive.ts";
+import { withApprovalFlags } from "../cluster/approval.ts";
+import { guardedDelete, guardedPut, ifHeldOption } from "../cluster/guarded-writes.ts";
+import { maskingFor, readMasking, revealOption, withMaskingFlags } from "../cluster/masking.ts";
+import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
+import { confirmKeys, proposeDeletions, proposePrefixDeletion } from "../documents/deletions.ts";
+import { type ProposeFlags, propose } from "../documents/propose.ts";
+import { fileLabel, readFileWithin } from "../documents/read-file.ts";
+import {
+  intactArgument,
+  type Typed,
+  typedArgument,
+  typedFile,
+  verbatimFile,
+} from "../documents/values.ts";
+import type { Exit } from "../terminal/exit-codes.ts";
+import { duration, revision } from "../terminal/flag-values.ts";
+import {
+  announceParts,
+  examples,
+  type Failure,
+  fail,
+  failWith,
+  say,
+} from "../terminal/messages.ts";
+import { formatValue, rawOf } from "../terminal/output.ts";
+import { column } from "../terminal/table.ts";
+import { commandLine, plural, truncateLine } from "../terminal/text.ts";
+
+type GetFlags = { readonly revision?: number; readonly stale?: true; readonly resolve?: true };
+
+export function defineGet(command: Command): void {
+  withClusterFlags(command, "raw")
+    .argument("<key>", "key to read")
+    .option("--revision <number>", "read the value as of this revision", revision)
+    .option(
+      "--stale",
+      "read the node's local copy, which works without a leader but may be out of date",
+    )
+    .option(
+      "--resolve",
+      'replace references such as {"$ref":"keyhold:payments/host"} with their values',
+    )
+    .addOption(revealOption())
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold get app/theme",
+        "keyhold get payments/pool -o json",
+        "THEME=$(keyhold get app/theme)",
+      ),
+    )
+    .action(
+      onCluster<GetFlags, [string]>(async ({ client, flags, format, print }, key) => {
+        const options = {
+          ...defined({ revision: flags.revision }),
+          ...(flags.stale === true ? { consistency: "stale" as const } : {}),
+        };
+        const policyOptions = defined({ consistency: options.consistency });
+        if (flags.resolve === true) {
+          const resolved = await client.config.resolve(key, options);
+          if (!resolved.ok) return failToGet(key, resolved.error);
+          const { value, revision, references } = resolved.value;
+          const referred = Object.keys(references);
+          const masking =
+            format === "table" || referred.length > 0
+              ? await readMasking({ client, flags }, policyOptions)
+              : undefined;
+          // The user has named this key, but not those that it refers to.
+          const isNamed = masking?.sensitive.ok && masking.hides(key);
+          if (format !== "table" && !isNamed) masking?.omitted(referred, { canOmit: false });
+          const isHidden = masking !== undefined && [key, ...referred].some(masking.hides);
+          const human = {
+            headers: ["KEY", column.shortened("VALUE"), "REVISION"],
+            rows: [[key, isHidden ? mask : formatValue(value), revision]],
+          };
+          await print({ data: resolved.value, raw: rawOf(value), human, sourcesOf: () => [] });
+          return "ok";
+        }
+        const read = await client.config.get(key, options);
+        if (!read.ok) return failToGet(key, read.error);
+        const { value, version, modRevision, updatedAt, comment } = read.value;
+        const show = await maskingFor({ client, flags, format }, policyOptions);
+        await print({
+          data: read.value,
+          // Reading one key by its name is how a script gets a secret.
+          sourcesOf: () => [],
+          raw: format === "raw" ? await asWritten(client, read.value, options) : "",
+          human: {
+            headers: [
+              "KEY",
+              column.shortened("VALUE"),
+              "VERSION",
+              "REVISION",
+              column.whole("UPDATED", "below"),
+              column.shortened("COMMENT", "below"),
+            ],
+            rows: [[key, show(key, value), version, modRevision, updatedAt, comment]],
+          },
+        });
+        return "ok";
+      }),
+    );
+}
+
+function failToGet(key: string, error: Failure): Exit {
+  if (error.code !== "key_not_found" || !key.endsWith("/")) return failWith(key, error);
+  return failWith(
+    key,
+    error,
+    `to list the keys with this prefix, run: ${commandLine("ls", [key])}`,
+  );
+}
+
+/** Returns the value as it was written, so that `get` reproduces a file from `put --file`. */
+async function asWritten(
+  client: KeyholdClient,
+  entry: ConfigEntry,
+  options: GetOptions,
+): Promise<string | Uint8Array> {
+  const { key, value, contentType, modRevision } = entry;
+  if (!isJson(contentType))
+    return typeof value === "string" && !process.stdout.isTTY ? Buffer.from(value) : rawOf(value);
+  if (typeof value !== "object") return rawOf(value);
+  // Parsing has lost the layout of an object or a list. If the key has changed since, the first
+  // read still stands.
+  const stored = await client.config.getText(key, options);
+  return stored.ok && stored.value.modRevision === modRevision ? stored.value.text : rawOf(value);
+}
+
+/** Larger than a value, because indented JSON may fit once it is compacted. */
+const readBytesMax = 8 * valueBytesMax;
+
+type PutFlags = {
+  readonly propose?: true;
+  readonly file?: string;
+  readonly string?: true;
+  readonly type?: string;
+  readonly create?: true;
+  readonly ifRevision?: number;
+  readonly ifHeld?: readonly Guard[];
+  readonly lease?: string;
+  readonly ttl?: number;
+  readonly comment?: string;
+};
+
+export function definePut(command: Command): void {
+  withApprovalFlags(withClusterFlags(command, "table"))
+    .argument("<key>", "key to write")
+    .argument("[value]", "parsed as JSON if valid, otherwise stored as a string")
+    .option("-f, --file <path>", "read the value from a file; - reads standard input")
+    .option("--string", "store the value as a string even if it looks like JSON")
+    .option(
+      "--type <content-type>",
+      "content type, such as text/plain (default: inferred from the file extension)",
+    )
+    .addOption(
+      new Option("--create", "write only if the key does not exist").conflicts("ifRevision"),
+    )
+    .option("--if-revision <number>", "write only if the key is at this revision", revision)
+    .addOption(ifHeldOption("write"))
+    .option(
+      "--lease <id>",
+      "attach the key to a lease, so that it is deleted when the lease expires or is revoked",
+    )
+    .addOption(
+      new Option("--ttl <time>", "delete the key after this time, such as 30s or 2h")
+        .argParser(duration)
+        .conflicts("lease"),
+    )
+    .option("-m, --comment <text>", "comment to record in the history")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold put app/theme dark",
+        "keyhold put payments/pool '{\"size\":20}' --if-revision 12 -m 'more load'",
+        "keyhold put tls/cert --file cert.pem",
+        "keyhold put prod/db/host db-2 --override 'INC-42: db-1 is down'",
+      ),
+    )
+    .action(onCluster<PutFlags, [string, string | undefined]>(put));
+}
+
+async function put(
+  { client, flags, print }: Session<PutFlags>,
+  key: string,
+  text: string | undefined,
+): Promise<Exit> {
+  const typed = await givenValue(text, flags);
+  if (!typed.ok) return fail("usage", typed.error);
+  const lease =
+    flags.ttl === undefined ? undefined : await client.leases.grant({ ttlMs: flags.ttl });
+  if (lease?.ok === false) return failWith("--ttl", lease.error);
+  const { value, contentType = flags.type } = typed.value;
+  const leaseId = lease?.value.leaseId ?? flags.lease;
+  const options = defined({
+    expect: expectationOf(flags),
+    contentType,
+    guards: flags.ifHeld,
+    leaseId,
+    comment: flags.comment,
+  });
+  if (flags.propose)
+    return propose(
+      { client, print },
+      [{ key, ...options, value, ...defined({ contentType }) }],
+      flags,
+    );
+  let written = await guardedPut(client, key, value, options);
+  const isGuessedText =
+    contentType === "text/plain" && flags.type === undefined && !flags.file?.endsWith(".txt");
+  if (!written.ok && written.error.code === "schema_violation" && isGuessedText) {
+    // Only JSON can satisfy a schema.
+    written = await guardedPut(client, key, String(value).replace(/\r?\n$/, ""), {
+      ...options,
+      contentType: "application/json",
+    });
+    if (written.ok)
+      say(
+        "Stored the text as a JSON string, without a final line break, because the key has a schema.",
+      );
+  }
+  if (!written.ok) {
+    const exit = failWith(key, written.error);
+    // If the write may have been applied, revoking the lease would delete the key.
+    if (lease !== undefined && exit !== "unknown" && exit !== "unavailable")
+      await client.leases.revoke(lease.value.leaseId);
+    return exit;
+  }
+  if (value instanceof ExactNumber && /^-?\d{16,}$/.test(value.text))
+    say("Stored every digit of the number, but JavaScript rounds it. Use --string for an ID.");
+  const { created, modRevision } = written.value;
+  const verb = created ? "created" : "updated";
+  await print({
+    data: written.value,
+    raw: String(modRevision),
+    human: `${key} ${created === undefined ? "written" : verb} at revision ${modRevision}`,
+  });
+  return "ok";
+}
+
+function expectationOf({ create, ifRevision }: PutFlags): Expectation | undefined {
+  if (create === true) return "absent";
+  return ifRevision === undefined ? undefined : { revision: ifRevision };
+}
+
+async function givenValue(
+  text: string | undefined,
+  { file, string, type }: PutFlags,
+): Promise<Result<Typed, string>> {
+  if (string === true && type !== undefined && isJson(type))
+    return err(`--string cannot be used with --type ${type}, which parses the value`);
+  if (text !== undefined && file === undefined) {
+    if (string === undefined && type === undefined) return typedArgument(text);
+    const intact = intactArgument(text);
+    return intact.ok ? asText(text, type) : intact;
+  }
+  if (text !== undefined || file === undefined) {
+    return err("pass exactly one value: as an argument, or with --file (- reads standard input)");
+  }
+  const bytes = readFileWithin(
+    file,
+    readBytesMax,
+    `a value can have at most ${valueBytesMax / 2 ** 20} MiB`,
+  );
+  if (!bytes.ok) return bytes;
+  const name = fileLabel(file);
+  if (string === true) {
+    const content = utf8Of(bytes.value);
+    return content === undefined
+      ? err(`${name} is not UTF-8; omit --string to store its bytes`)
+      : asText(content, type);
+  }
+  const verbatim = verbatimFile(file, bytes.value, type);
+  if (verbatim !== undefined)
+    return bytes.value.length > valueBytesMax ? typedFile(name, bytes.value, type) : verbatim;
+  const { jsonTextOf } = await import("../documents/json-file.ts");
+  const json = jsonTextOf(bytes.value, { name, syntax: "json" });
+  if (!json.ok) return json;
+  say(
+    `Converted ${name} to plain UTF-8 JSON. Use --type application/octet-stream to keep its bytes.`,
+  );
+  return typedFile(name, Buffer.from(json.value), type ?? "application/json");
+}
+
+/** With a JSON content type, the text is still parsed. */
+function asText(value: string, contentType: string | undefined): Result<Typed, string> {
+  if (contentType !== undefined && isJson(contentType))
+    return typedFile("the value", Buffer.from(value), contentType);
+  return ok(contentType === undefined ? { value } : { value, contentType });
+}
+
+type DelFlags = ProposeFlags & {
+  readonly ifRevision?: number;
+  readonly ifHeld?: readonly Guard[];
+  readonly ignoreMissing?: true;
+  readonly prefix?: true;
+  readonly inParts?: true;
+  readonly dryRun?: true;
+  readonly yes?: true;
+};
+
+export function defineDel(command: Command): void {
+  withApprovalFlags(withClusterFlags(command, "table"))
+    .argument("<keys...>", "keys to delete, one after another")
+    .option(
+      "--prefix",
+      "delete all keys under a prefix that ends with a separator such as /, atomically; at most 1,000",
+    )
+    .option(
+      "--in-parts",
+      "with --prefix: delete any number of keys, not atomically; repeat to resume",
+    )
+    .option("--dry-run", "with --prefix: list the keys, and delete nothing")
+    .option("-y, --yes", "with --prefix: do not ask for confirmation")
+    .option(
+      "--if-revision <number>",
+      "delete a single key only if it is at this revision, or a prefix only if no key is newer",
+      revision,
+    )
+    .addOption(ifHeldOption("delete"))
+    .option("--ignore-missing", "skip keys that do not exist")
+    .option("-m, --comment <text>", "comment for the reviewer, with --propose")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold del app/theme",
+        "keyhold del app/theme app/font --ignore-missing",
+        "keyhold del --prefix app/old/ --dry-run",
+      ),
+    )
+    .action(
+      onCluster<DelFlags, [readonly string[]]>(async (run, keys) => {
+        const { client, flags, print } = run;
+        if (flags.comment !== undefined && !flags.propose)
+          return fail("usage", "--comment needs --propose");
+        if (flags.prefix === true) return deletePrefix(run, keys);
+        if (flags.dryRun === true) return fail("usage", "--dry-run requires --prefix");
+        if (flags.inParts === true) return fail("usage", "--in-parts requires --prefix");
+        const { ifRevision, ignoreMissing } = flags;
+        if (ifRevision !== undefined && keys.length > 1)
+          return fail("usage", `--if-revision requires a single key, but got ${keys.length}`);
+        const expect = ifRevision === undefined ? undefined : { revision: ifRevision };
+        if (flags.propose) return proposeDeletions(run, keys);
+        for (const key of keys) {
+          const deleted = await guardedDelete(
+            client,
+            key,
+            defined({ expect, guards: flags.ifHeld }),
+          );
+          if (!deleted.ok && deleted.error.code === "key_not_found" && ignoreMissing === true)
+            continue;
+          if (!deleted.ok) return failWith(key, deleted.error);
+          const at = deleted.value.revision;
+          await print({
+            data: deleted.value,
+            raw: String(at),
+            human: `${key} deleted at revision ${at}`,
+          });
+        }
+        return "ok";
+      }),
+    );
+}
+
+async function deletePrefix(
+  session: Session<DelFlags>,
+  prefixes: readonly string[],
+): Promise<Exit> {
+  const { client, flags, print } = session;
+  const [prefix = ""] = prefixes;
+  if (prefixes.length > 1)
+    return fail("usage", `--prefix requires a single prefix, but got ${prefixes.length}`);
+  if (prefix === "") return fail("usage", "the prefix must not be empty");
+  if (!endsWithSeparator(prefix))
+    return fail(
+      "usage",
+      `--prefix ${prefix} would also delete the keys of other prefixes, such as ${prefix}2/. End the prefix with a separator, as in ${prefix}/`,
+    );
+  if ((flags.ifHeld?.length ?? 0) > 1)
+    return fail(
+      "usage",
+      "--prefix can check only one lock together with the delete; pass one --if-held, or delete the keys with `keyhold txn`",
+    );
+  if (flags.propose) return proposePrefixDeletion(session, prefix);
+  const { inParts = false } = flags;
+  let conditions = defined({
+    unchangedSince: flags.ifRevision,
+    guard: flags.ifHeld?.at(-1),
+    inParts,
+  });
+  let total: number | undefined;
+  if (flags.dryRun === true || flags.yes !== true) {
+    if (flags.dryRun !== true && !process.stdin.isTTY)
+      return fail(
+        "usage",
+        "--prefix cannot ask for confirmation without a terminal; pass --yes, or --dry-run to list the keys",
+      );
+    const plan = await client.config.deletePrefix(prefix, { ...conditions, dryRun: true });
+    if (!plan.ok) return failWithPrefix(prefix, plan.error, 0);
+    const { keys = [] } = plan.value;
+    if (flags.dryRun === true || keys.length === 0) {
+      const human =
+        keys.length === 0
+          ? `no keys start with ${prefix}`
+          : { headers: ["WOULD DELETE"], rows: keys.map((key) => [key]) };
+      await print({ data: plan.value, raw: keys.join("\n"), human });
+      return "ok";
+    }
+    const question = `Delete ${plural(keys.length, "key")}${inParts ? " in parts, not atomically" : ""}?`;
+    if (!(await confirmKeys(keys, question))) return fail("failed", "nothing was deleted");
+    total = keys.length;
+    // A key that is written while the question is open was not confirmed.
+    conditions = { unchangedSince: plan.value.revision, ...conditions };
+  }
+  const report = inParts ? announceParts("the same command", total) : undefined;
+  let deletedSoFar = 0;
+  const onProgress = (keys: number) => {
+    deletedSoFar = keys;
+    report?.(keys);
+  };
+  const done = await client.config.deletePrefix(prefix, { ...conditions, onProgress });
+  if (!done.ok) return failWithPrefix(prefix, done.error, deletedSoFar);
+  const { deleted, revision: at } = done.value;
+  const human =
+    deleted === 0
+      ? `no keys start with ${prefix}`
+      : `${plural(deleted, "key")} under ${prefix} deleted ${inParts ? "up to" : "at"} revision ${at}`;
+  await print({ data: done.value, raw: String(at), human });
+  return "ok";
+}
+
+/** The server's text for a failed precondition speaks of a single key. */
+function failWithPrefix(prefix: string, error: Failure, deleted: number): Exit {
+  if (deleted > 0) say(`Stopped after deleting ${plural(deleted, "key")}.`);
+  if (error.code !== "revision_mismatch") return failWith(prefix, error);
+  return fail(
+    "conflict",
+    `${prefix}: a key was created or changed in the meantime, so nothing ${deleted > 0 ? "more " : ""}was deleted (${error.code}); list the keys again with --dry-run`,
+  );
+}
+
+const displayLengthMax = 60;
+
+export function defineLs(command: Command): void {
+  withMaskingFlags(withClusterFlags(command, "table"))
+    .argument("[prefix]", "list only keys with this prefix", "")
+    .option("--keys", "omit the values")
+    .addHelpText(
+      "after",
+      examples(
+        "keyhold ls payments/",
+        "keyhold ls payments/ -o raw | tr '\\n' '\\0' | xargs -0 -r keyhold del --",
+      ),
+    )
+    .action(
+      onCluster<{ readonly keys?: true }, [string]>(
+        async ({ client, flags, print, format }, prefix) => {
+          const keysOnly = flags.keys === true || format === "raw";
+          const read = await allItems((next) =>
+            client.config.list({ prefix, keysOnly, limit: 1000, ...next }),
+          );
+          if (!read.ok) return failWith(prefix === "" ? "listing keys" : prefix, read.error);
+          const { items } = read.value;
+          if (items.length === 0)
+            say(
+              prefix === ""
+                ? "No keys yet. Create one with: keyhold put app/theme dark"
+                : `No keys start with ${prefix}`,
+            );
+          const show = keysOnly ? undefined : await maskingFor({ client, flags, format });
+          const value = (item: (typeof items)[number]) =>
+            show === undefined ? [] : [truncateLine(show(item.key, item.value), displayLengthMax)];
+          await print({
+            data: items,
+            items,
+            raw: items.map(({ key }) => key).join("\n"),
+            human: {
+              headers: [
+                "KEY",
+                ...(keysOnly ? [] : [column.shortened("VALUE")]),
+                "REVISION",
+                column.age("UPDATED", "omit"),
+              ],
+              rows: items.map((item) => [
+                item.key,
+                ...value(item),
+                item.modRevision,
+                item.updatedAt,
+              ]),
+            },
+          });
+          return "ok";
+        },
+      ),
+    );
+}

@@ -1,0 +1,11 @@
+#!/usr/bin/env node
+// The CLI is loaded only after the check, because an old Node.js may fail to parse or link it.
+import { nodeVersionError } from "../../node/system/node-version.ts";
+import { exitCodes } from "./terminal/exit-codes.ts";
+
+const error = nodeVersionError();
+if (error === undefined) await import("./main.ts");
+else {
+  process.stderr.write(`keyhold: ${error}\n`);
+  process.exitCode = exitCodes.usage;
+}
