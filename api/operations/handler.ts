@@ -8,7 +8,6 @@ import {
   type Caller,
   type CompoundCall,
   isRule,
-  type Page,
   type ReadOptions,
   type StorePosition,
   toLogIndex,
@@ -16,7 +15,6 @@ import {
   type WriteOptions,
 } from "../../src/core/service/service.ts";
 import type { OperationId, ReplyOf } from "../contract/contract.ts";
-import { encodeCursor } from "../contract/cursor.ts";
 import { type OverrideHeader, overrideOf } from "../contract/override.ts";
 import { type CallError, type Problem, serviceProblem } from "../contract/problem.ts";
 import type { Reply } from "../contract/reply.ts";
@@ -31,7 +29,7 @@ import { createHeavyRequestLimiter, type Deadline, startDeadline } from "../limi
  * A reply with the JSON of a `Body`. `shape` exists only for the compiler. It is a method, so that a
  * handler of several operations can be bound to each of them.
  */
-type JsonReply<Body> = Reply & { shape?(body: Body): void };
+export type JsonReply<Body> = Reply & { shape?(body: Body): void };
 
 /** What the operation `Id` may return. Without `Id`, a function can only pass replies on. */
 export type RouteResult<Id extends OperationId = never> = Result<JsonReply<ReplyOf<Id>>, Problem>;
@@ -194,22 +192,6 @@ export function splicedJson<Body = never>(
     ([name, field]) => `"${name}":${typeof field === "function" ? field() : JSON.stringify(field)}`,
   );
   return jsonText(`{${fields.join()}}`, options);
-}
-
-/**
- * The response body for one page of the list called `list`, whose pages are not pinned to one
- * revision.
- */
-export function pageShape<Item>(
-  list: string,
-  { next, revision }: Page<unknown>,
-  items: readonly Item[],
-): { items: readonly Item[]; cursor: string | null; revision: number } {
-  return {
-    items,
-    cursor: next === null ? null : encodeCursor(list, { after: next, revision: null }),
-    revision,
-  };
 }
 
 /** Limits the concurrency of a handler whose small requests can cause a lot of work. */

@@ -18,7 +18,6 @@ import {
 } from "../../../src/core/service/service.ts";
 import { isoTime } from "../../../src/core/wire/shapes.ts";
 import type { Schemas } from "../../contract/contract.ts";
-import { decodeCursor } from "../../contract/cursor.ts";
 import { parseItems } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import type { Diagnostics, RouteContext } from "../../http/context.ts";
@@ -26,13 +25,12 @@ import { originOf, traceIdOf } from "../../http/request-headers.ts";
 import {
   fail,
   json,
-  pageLimitOf,
-  pageShape,
   type RouteResult,
   readHeaders,
   readOptionsOf,
   writeOptionsOf,
 } from "../../operations/handler.ts";
+import { readPage } from "../../operations/pages.ts";
 import type { Exchange, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<Diagnostics, "logger">;
@@ -119,20 +117,19 @@ async function list(
   exchange: Exchange<"listRoles" | "listPrincipals" | "listTokens">,
   context: Context,
 ): Promise<RouteResult<"listRoles" | "listPrincipals" | "listTokens">> {
-  const cursor = decodeCursor(kind, exchange.query.cursor);
-  if (!cursor.ok) return cursor;
-  const options = readsOf(exchange);
-  const query: Extract<Query, { readonly kind: ListKind }> = {
-    kind,
-    after: cursor.value?.after ?? null,
-    limit: pageLimitOf(exchange.query),
-  };
-  const page = await context.service.read<ListKind>(query, options);
-  if (!page.ok) return fail(page.error, context);
-  const shown = page.value.items.map((item) => ("id" in item ? tokenShape(item) : item));
-  // The compiler checks each item, but cannot tell that all of them are of one kind.
-  const items = shown satisfies Schemas["Role" | "Principal" | "Token"][] as never[];
-  return json(pageShape(kind, page.value, items), { headers: readHeaders(options, context) });
+  return readPage<ListKind, never>(
+    exchange,
+    {
+      name: kind,
+      queryOf: (page) => ok({ kind, ...page }),
+      itemsOf({ items }) {
+        const shown = items.map((item) => ("id" in item ? tokenShape(item) : item));
+        // The compiler checks each item, but cannot tell that all of them are of one kind.
+        return shown satisfies Schemas["Role" | "Principal" | "Token"][] as never[];
+      },
+    },
+    context,
+  );
 }
 
 type Change = Extract<

@@ -1,33 +1,26 @@
-import { err } from "../../../src/core/base/result.ts";
-import { badCursor, decodeCursor } from "../../contract/cursor.ts";
+import { err, ok } from "../../../src/core/base/result.ts";
+import { badCursor } from "../../contract/cursor.ts";
 import type { RouteContext } from "../../http/context.ts";
-import {
-  fail,
-  json,
-  pageLimitOf,
-  pageShape,
-  readHeaders,
-  readOptionsOf,
-} from "../../operations/handler.ts";
+import { readPage } from "../../operations/pages.ts";
 import type { Router } from "../router.ts";
 import { recordShape } from "./audit-stream.ts";
 
 export function bindAuditRoute(router: Router, context: RouteContext): void {
-  router.bind("listAudit", async (exchange) => {
-    const { principal = null, action = null, after = null, cursor: text } = exchange.query;
-    const cursor = decodeCursor("audit", text);
-    if (!cursor.ok) return cursor;
-    const before = cursor.value === null ? null : Number(cursor.value.after);
-    if (before !== null && !(Number.isSafeInteger(before) && before > 0)) return err(badCursor);
-    const options = readOptionsOf({ ...exchange, query: {} });
-    const limit = pageLimitOf(exchange.query);
-    const page = await context.service.read(
-      { kind: "auditList", principal, action, after, before, limit },
-      options,
+  router.bind("listAudit", (exchange) => {
+    const { principal = null, action = null, after = null } = exchange.query;
+    return readPage(
+      exchange,
+      {
+        name: "audit",
+        queryOf({ after: last, limit }) {
+          const before = last === null ? null : Number(last);
+          if (before !== null && !(Number.isSafeInteger(before) && before > 0))
+            return err(badCursor);
+          return ok({ kind: "auditList", principal, action, after, before, limit });
+        },
+        itemsOf: ({ items }) => items.map(recordShape),
+      },
+      context,
     );
-    if (!page.ok) return fail(page.error, context);
-    return json(pageShape("audit", page.value, page.value.items.map(recordShape)), {
-      headers: readHeaders(options, context),
-    });
   });
 }

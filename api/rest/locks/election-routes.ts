@@ -1,24 +1,24 @@
 // Elections and groups are locks, and have the same guarantees. A leader holds the election's lock,
 // and a member holds a lock under the group's prefix. Their value is the owner of the hold.
+
 import type { Result } from "../../../src/core/base/result.ts";
+import { ok } from "../../../src/core/base/result.ts";
 import { type LockView, waitMsMax } from "../../../src/core/service/service.ts";
 import { remaining } from "../../../src/core/wire/shapes.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
-import { decodeCursor } from "../../contract/cursor.ts";
 import { keyOf } from "../../contract/fields.ts";
 import type { Problem } from "../../contract/problem.ts";
 import { groupPrefix } from "../../contract/watch.ts";
 import {
   fail,
   json,
-  pageLimitOf,
-  pageShape,
   type RouteResult,
   readHeaders,
   readOptionsOf,
   writeOptionsOf,
 } from "../../operations/handler.ts";
 import { acquire, proclaim, release } from "../../operations/locks.ts";
+import { readPage } from "../../operations/pages.ts";
 import type { Exchange, Router } from "../router.ts";
 import { acquireLock, type LockRouteContext } from "./lock-routes.ts";
 
@@ -69,21 +69,20 @@ async function listGroup(
   exchange: Exchange<"listGroup">,
   context: LockRouteContext,
 ): Promise<RouteResult<"listGroup">> {
-  const { path, query } = exchange;
-  const cursor = decodeCursor("locks", query.cursor);
-  if (!cursor.ok) return cursor;
-  const [prefix, options] = [groupPrefix(path.name), readOptionsOf(exchange)];
-  const after = cursor.value?.after ?? null;
-  const page = await context.service.read(
-    { kind: "lockList", prefix, after, limit: pageLimitOf(query) },
-    options,
+  const prefix = groupPrefix(exchange.path.name);
+  return readPage(
+    exchange,
+    {
+      name: "locks",
+      queryOf: (page) => ok({ kind: "lockList", prefix, ...page }),
+      itemsOf: ({ items }) =>
+        items.flatMap((lock) => {
+          const holder = holderOf(lock);
+          return holder === null ? [] : { member: lock.name.slice(prefix.length), ...holder };
+        }),
+    },
+    context,
   );
-  if (!page.ok) return fail(page.error, context);
-  const items = page.value.items.flatMap((lock) => {
-    const holder = holderOf(lock);
-    return holder === null ? [] : { member: lock.name.slice(prefix.length), ...holder };
-  });
-  return json(pageShape("locks", page.value, items), { headers: readHeaders(options, context) });
 }
 
 function asAcquire({ value, ...rest }: BodyOf<"campaign">): BodyOf<"acquireLock"> {

@@ -7,7 +7,6 @@ import {
   type RetryTerms,
   toFence,
 } from "../../../src/core/service/service.ts";
-import { decodeCursor } from "../../contract/cursor.ts";
 import { ownerOf } from "../../contract/fields.ts";
 import { invalidRequest, type Problem } from "../../contract/problem.ts";
 import { jobShape } from "../../contract/wire-format.ts";
@@ -16,14 +15,13 @@ import type { FlowControl } from "../../limits/flow-control.ts";
 import {
   fail,
   json,
-  pageLimitOf,
-  pageShape,
   type RouteResult,
   readHeaders,
   readOptionsOf,
   writeOptionsOf,
 } from "../../operations/handler.ts";
 import { executeForHolder } from "../../operations/holder-writes.ts";
+import { readPage } from "../../operations/pages.ts";
 import type { Exchange, Router } from "../router.ts";
 import { bindJobControlRoutes } from "./job-control-routes.ts";
 
@@ -142,22 +140,16 @@ async function listJobs(
   exchange: Exchange<"listJobs">,
   context: Context,
 ): Promise<RouteResult<"listJobs">> {
-  const { query } = exchange;
-  const cursor = decodeCursor("jobs", query.cursor);
-  if (!cursor.ok) return cursor;
-  const options = readOptionsOf(exchange);
-  const page = await context.service.read(
+  const { prefix = "" } = exchange.query;
+  return readPage(
+    exchange,
     {
-      kind: "jobList",
-      prefix: query.prefix ?? "",
-      after: cursor.value?.after ?? null,
-      limit: pageLimitOf(query),
+      name: "jobs",
+      queryOf: (page) => ok({ kind: "jobList", prefix, ...page }),
+      itemsOf: ({ items }) => items.map((job) => jobShape({ ...job, runs: job.runs.slice(0, 1) })),
     },
-    options,
+    context,
   );
-  if (!page.ok) return fail(page.error, context);
-  const items = page.value.items.map((job) => jobShape({ ...job, runs: job.runs.slice(0, 1) }));
-  return json(pageShape("jobs", page.value, items), { headers: readHeaders(options, context) });
 }
 
 async function putJob(

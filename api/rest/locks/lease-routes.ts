@@ -3,7 +3,6 @@ import { ok } from "../../../src/core/base/result.ts";
 import type { LeaseView, WriteOptions } from "../../../src/core/service/service.ts";
 import { leaseShape } from "../../../src/core/wire/shapes.ts";
 import type { BodyOf, Schemas } from "../../contract/contract.ts";
-import { decodeCursor } from "../../contract/cursor.ts";
 import { allLeaseIds, leaseIdOf, ownerOf } from "../../contract/fields.ts";
 import { renewalsShape } from "../../contract/wire-format.ts";
 import type { RouteContext } from "../../http/context.ts";
@@ -13,14 +12,13 @@ import { failForHolder } from "../../operations/broken-holds.ts";
 import {
   fail,
   json,
-  pageLimitOf,
-  pageShape,
   type RouteResult,
   readHeaders,
   readOptionsOf,
   writeOptionsOf,
 } from "../../operations/handler.ts";
 import { executeForHolder } from "../../operations/holder-writes.ts";
+import { readPage } from "../../operations/pages.ts";
 import type { Exchange, Router } from "../router.ts";
 
 type Context = RouteContext & Pick<FlowControl, "rateLimiter">;
@@ -143,21 +141,21 @@ async function listLeases(
   exchange: Exchange<"listLeases">,
   context: Context,
 ): Promise<RouteResult<"listLeases">> {
-  const { query } = exchange;
-  const cursor = decodeCursor("leases", query.cursor);
-  if (!cursor.ok) return cursor;
-  const options = readOptionsOf(exchange);
-  const after = cursor.value === null ? ok(null) : leaseIdOf(cursor.value.after);
-  if (!after.ok) return after;
-  const owner = query.owner === undefined ? {} : { owner: query.owner };
-  const page = await context.service.read(
-    { kind: "leaseList", after: after.value, limit: pageLimitOf(query), ...owner },
-    options,
+  const { owner } = exchange.query;
+  return readPage(
+    exchange,
+    {
+      name: "leases",
+      queryOf({ after, limit }) {
+        const id = after === null ? ok(null) : leaseIdOf(after);
+        return id.ok
+          ? ok({ kind: "leaseList", after: id.value, limit, ...(owner !== undefined && { owner }) })
+          : id;
+      },
+      itemsOf: ({ items }) => items.map(withPrincipal),
+    },
+    context,
   );
-  if (!page.ok) return fail(page.error, context);
-  return json(pageShape("leases", page.value, page.value.items.map(withPrincipal)), {
-    headers: readHeaders(options, context),
-  });
 }
 
 /** Snapshots share `leaseShape`, and their format has no principal. */

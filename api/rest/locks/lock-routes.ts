@@ -1,14 +1,12 @@
+import { ok } from "../../../src/core/base/result.ts";
 import { toFence, waitersShownMax } from "../../../src/core/service/service.ts";
 import { lockShape } from "../../../src/core/wire/shapes.ts";
-import { decodeCursor } from "../../contract/cursor.ts";
 import { commentOf, ownerOf } from "../../contract/fields.ts";
 import { originOf } from "../../http/request-headers.ts";
 import type { FlowControl } from "../../limits/flow-control.ts";
 import {
   fail,
   json,
-  pageLimitOf,
-  pageShape,
   type RouteResult,
   readHeaders,
   readOptionsOf,
@@ -17,6 +15,7 @@ import {
 } from "../../operations/handler.ts";
 import type { LockWaitContext } from "../../operations/lock-wait.ts";
 import { acquireAll, acquireOrPoll, cancelWait, release, verify } from "../../operations/locks.ts";
+import { readPage } from "../../operations/pages.ts";
 import type { Exchange, Router } from "../router.ts";
 
 export type LockRouteContext = LockWaitContext & Pick<FlowControl, "rateLimiter">;
@@ -78,23 +77,16 @@ async function listLocks(
   exchange: Exchange<"listLocks">,
   context: LockRouteContext,
 ): Promise<RouteResult<"listLocks">> {
-  const { query } = exchange;
-  const cursor = decodeCursor("locks", query.cursor);
-  if (!cursor.ok) return cursor;
-  const options = readOptionsOf(exchange);
-  const page = await context.service.read(
+  const { prefix = "" } = exchange.query;
+  return readPage(
+    exchange,
     {
-      kind: "lockList",
-      prefix: query.prefix ?? "",
-      after: cursor.value?.after ?? null,
-      limit: pageLimitOf(query),
+      name: "locks",
+      queryOf: (page) => ok({ kind: "lockList", prefix, ...page }),
+      itemsOf: ({ items }) => items.map(lockShape),
     },
-    options,
+    context,
   );
-  if (!page.ok) return fail(page.error, context);
-  return json(pageShape("locks", page.value, page.value.items.map(lockShape)), {
-    headers: readHeaders(options, context),
-  });
 }
 
 async function breakLock(
