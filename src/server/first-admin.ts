@@ -4,8 +4,9 @@
  * directory and proposes it. The first proposal wins; the other nodes delete their files and log
  * where the winner's is. No log contains the token.
  */
+
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { readFile, rename, rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -22,6 +23,7 @@ import {
 } from "../core/service/service.ts";
 import type { NodeSettings } from "../node/settings/settings.ts";
 import { syncPath } from "../node/storage/durable-writes.ts";
+import { readTextSync } from "../node/system/text-file.ts";
 import { writeNewAsync } from "../node/system/write-file.ts";
 import { UnusableKeys } from "./host.ts";
 import { newSecret } from "./real-ports.ts";
@@ -55,7 +57,7 @@ export function readSuppliedToken({
     );
   let text: string;
   try {
-    text = readFileSync(path, "utf8");
+    text = readTextSync(path);
   } catch (error) {
     throw unusable(messageOf(error));
   }

@@ -3,7 +3,6 @@
  * client gets no reason.
  */
 
-import { readFile } from "node:fs/promises";
 import { messageOf } from "../core/base/assert.ts";
 import type { Logger } from "../core/base/logger.ts";
 import { LogThrottle } from "../core/flow/log-throttle.ts";
@@ -13,6 +12,7 @@ import { readSecret, SignOnRelay } from "../node/security/jwt/provider-client.ts
 import { dialectOf } from "../node/security/jwt/sign-on-settings.ts";
 import { JwtVerifier } from "../node/security/jwt/verifier.ts";
 import type { NodeSettings } from "../node/settings/settings.ts";
+import { readText } from "../node/system/files.ts";
 import { type Reloadable, UnusableKeys } from "./host.ts";
 import { realTime } from "./real-ports.ts";
 
@@ -111,9 +111,9 @@ async function openSignOn(settings: NodeSettings, logger: Logger): Promise<SignO
 async function readKeys(issuer: Issuer, setting: string): Promise<string | undefined> {
   const { keys, keysTokenFile, keysCaFile } = issuer;
   if (keysTokenFile !== "") await readSecret(keysTokenFile).catch(unusable(setting));
-  if (keysCaFile !== "") await readFile(keysCaFile).catch(unusable(setting));
+  if (keysCaFile !== "") await readText(keysCaFile).catch(unusable(setting));
   if (/^https?:\/\//.test(keys)) return undefined;
-  const text = await readFile(keys, "utf8").catch(unusable(setting));
+  const text = await readText(keys).catch(unusable(setting));
   const parsed = parseKeySet(text);
   return parsed.ok ? text : unusable(setting)(new Error(`${keys}: ${parsed.error}`));
 }

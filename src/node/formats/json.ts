@@ -36,7 +36,13 @@ export function parseJson(text: string, warn?: Warn): unknown {
         add(
           typeof value === "number" ? numberAsWritten(text.slice(offset, offset + length)) : value,
         ),
-      onError(code, _offset, _length, line, column) {
+      onError(code, offset, _length, line, column) {
+        // Python writes these for a float that is not finite.
+        const [word] = /^(?:NaN|-?Infinity)\b/.exec(text.slice(offset, offset + 10)) ?? [];
+        if (word !== undefined)
+          throw new FormatError(
+            `has ${word}, which cannot be represented in JSON, in line ${line + 1}`,
+          );
         const reason = printParseErrorCode(code).replace(/\B[A-Z]/g, " $&");
         throw new FormatError(
           `is not valid JSON: ${reason.toLowerCase()} in line ${line + 1}, column ${column + 1}`,

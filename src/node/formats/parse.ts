@@ -2,7 +2,7 @@ import { err, ok, type Result } from "../../core/base/result.ts";
 import { parseDotenv } from "./dotenv.ts";
 import { parseIni } from "./ini.ts";
 import { parseJson } from "./json.ts";
-import { decodeProperties, parseProperties } from "./properties.ts";
+import { parseProperties } from "./properties.ts";
 import { exportHeading, FormatError, flagNames, type OptionNames, type Warn } from "./reading.ts";
 import { decodeText } from "./text.ts";
 import { parseToml } from "./toml.ts";
@@ -38,9 +38,7 @@ export function parseFile(
   content: Uint8Array | string,
   options: ParseOptions,
 ): Result<Parsed, string> {
-  const isProperties = (options.syntax ?? extensionOf(options.name)) === "properties";
-  const decode = isProperties ? decodeProperties : decodeText;
-  const decoded = typeof content === "string" ? ok(content) : decode(content);
+  const decoded = typeof content === "string" ? ok(content) : decodeText(content);
   if (!decoded.ok) return decoded;
   const text = decoded.value.replace(/^\uFEFF/, "").replace(/\r+\n|\r/g, "\n");
   const parsed = attempt(() => {
@@ -77,34 +75,37 @@ function nameOf(path: string): string {
     .replace(/\.(?:example|sample|dist|template|bak|txt)$/, "");
 }
 
-function extensionOf(path: string): string {
-  return /\.([^.]+)$/.exec(nameOf(path))?.[1] ?? "";
-}
+const syntaxOfExtension = new Map<string, Syntax>([
+  ["yaml", "yaml"],
+  ["yml", "yaml"],
+  ["json", "json"],
+  ["jsonc", "json"],
+  ["toml", "toml"],
+  ["ini", "ini"],
+  ["properties", "properties"],
+]);
 
 function syntaxOf({ name: path, optionNames = flagNames }: ParseOptions, text: string): Syntax {
-  const [name, extension] = [nameOf(path), extensionOf(path)];
   // An export can be saved under any name.
   if (exportHeading.test(text)) return "yaml";
-  if (extension === "toml" || extension === "ini" || extension === "properties") return extension;
-  const isJsonName = /^json[c5]?$/.test(extension);
-  const isYamlName = /^ya?ml$/.test(extension);
-  if (!isJsonName && !isYamlName && /^\.env|\.env(?:\.|$)/.test(name)) return "env";
+  const name = nameOf(path);
+  const named = syntaxOfExtension.get(/\.([^.]+)$/.exec(name)?.[1] ?? "");
+  if (named !== undefined) return named;
+  if (/^\.env|\.env(?:\.|$)/.test(name)) return "env";
+
+  // YAML would take the lines of another format for one long string.
   const firstLine = /^[ \t]*([^\s#;].*)/m.exec(text)?.[1] ?? "";
-  const isSection = /^\[[A-Za-z_][^,\]]*\]/.test(firstLine);
-  const isInclude = /^!include(?:dir)?\s/.test(firstLine);
-  if ((isSection || isInclude) && /^(?:cfg|cnf|conf)$/.test(extension)) return "ini";
-  if (!isJsonName && !isYamlName && (isSection || /^(?:export +)?[\w.-]+ *=/.test(firstLine))) {
+  const isIni = /^\[[A-Za-z_][^,\]]*\]|^!include(?:dir)?\s/.test(firstLine);
+  if (isIni && /\.(?:cfg|cnf|conf)$/.test(name)) return "ini";
+  if (isIni || /^(?:export +)?[\w.-]+ *=/.test(firstLine)) {
     throw new FormatError(
       `has no file extension that tells its format. Set ${optionNames.format} to one of: ${syntaxes.join(", ")}`,
     );
   }
-  if (!/^\s*(?:[[{]|\/[/*])/.test(text)) return "yaml";
-  // YAML accepts {a: 1}, but it would take a JSON comment for part of a name, and a typo such as
-  // `tru` for a string.
-  if (
-    attempt(() => parseJson(text)).ok ||
-    /(?:^|[\s,{[])\/[/*]/.test(text.replace(/"(?:\\.|[^"\\\n])*"/g, '""'))
-  )
-    return "json";
-  return !isYamlName && /^[\s[{]*"/.test(text) ? "json" : "yaml";
+  return jsonOrYaml(text);
+}
+
+/** YAML can read JSON, but it would take a typo such as `tru` for a string. */
+export function jsonOrYaml(text: string): Syntax {
+  return /^\s*(?:\/[/*]|[[{][\s[{]*(?:"|\/[/*]))/.test(text) ? "json" : "yaml";
 }

@@ -1,19 +1,5 @@
 import { Comment, Pair, parseLines } from "dot-properties";
-import { ok, type Result } from "../../core/base/result.ts";
 import { type Fields, FormatError } from "./reading.ts";
-import { decodeText } from "./text.ts";
-
-/**
- * Java defines the format in ISO 8859-1, and since Java 9 tries UTF-8 first. A control character
- * shows that the file has a third encoding.
- */
-export function decodeProperties(bytes: Uint8Array): Result<string, string> {
-  const unicode = decodeText(bytes);
-  if (unicode.ok || bytes.some((byte) => byte === 0 || (byte >= 0x80 && byte < 0xa0)))
-    return unicode;
-  // For TextDecoder, "latin1" means Windows-1252, which differs only in those control characters.
-  return ok(new TextDecoder("latin1").decode(bytes));
-}
 
 /** Parses a .properties file as Java does. All values are strings. Throws FormatError. */
 export function parseProperties(text: string): Fields {

@@ -2,6 +2,7 @@ import {
   Composer,
   type CST,
   isAlias,
+  isCollection,
   isMap,
   isScalar,
   isSeq,
@@ -46,7 +47,9 @@ export function parseYaml(text: string, warn: Warn): readonly unknown[] {
   // The library's check for repeated keys takes quadratic time, so Converter makes its own.
   const documents = new Composer({ uniqueKeys: false }).compose(tokensOf(text, lines));
   return Array.from(documents, ({ errors: [error], contents }) => {
-    if (error === undefined) return new Converter(lineAt, warn, isExport).convert(contents, 0);
+    const isFlow = isCollection(contents) && contents.flow === true;
+    if (error === undefined)
+      return new Converter(lineAt, warn, { isExport, isFlow }).convert(contents, 0);
     throw new FormatError(
       `is not valid YAML: ${error.message.split("\n", 1)[0]} (line ${lineAt(error.pos[0])})`,
     );
@@ -72,12 +75,19 @@ class Converter {
   readonly #lineAt: (offset: number) => number;
   readonly #warn: Warn;
   readonly #isExport: boolean;
+  /** Whether the whole document is in braces or brackets, like JSON. */
+  readonly #isFlow: boolean;
   /** A lower bound of the bytes so far, counting an aliased value once for each use. */
   #size = 0;
   #deepest = 0;
 
-  constructor(lineAt: (offset: number) => number, warn: Warn, isExport: boolean) {
+  constructor(
+    lineAt: (offset: number) => number,
+    warn: Warn,
+    { isExport, isFlow }: { readonly isExport: boolean; readonly isFlow: boolean },
+  ) {
     this.#isExport = isExport;
+    this.#isFlow = isFlow;
     this.#lineAt = lineAt;
     this.#warn = warn;
   }
@@ -175,7 +185,7 @@ class Converter {
         "Put a value such as {{ x }} in quotes",
       );
     }
-    if (isScalar(key) && this.#isUntyped(key)) this.#checkSpaces(key);
+    if (isScalar(key) && this.#isUntyped(key)) this.#checkPlainText(key);
     if (isScalar(key) && key.anchor !== undefined)
       this.#anchors.set(key.anchor, { value: name, size: name.length, height: 0 });
     this.#size += name.length;
@@ -188,7 +198,7 @@ class Converter {
       throw this.#error(node, "has a nested !!binary value, which JSON cannot hold");
     if (value instanceof Date || typeof value === "symbol") return source;
     if (typeof value === "string" && this.#isUntyped(node)) {
-      this.#checkSpaces(node);
+      this.#checkPlainText(node);
       const remedy = olderBoolean.test(value)
         ? "true or false"
         : olderNumber.test(value)
@@ -227,9 +237,11 @@ class Converter {
     return type === "PLAIN" && tag === undefined && !this.#isExport;
   }
 
-  #checkSpaces(node: Scalar): void {
+  #checkPlainText(node: Scalar): void {
     if (misplacedNoBreakSpace.test(node.source ?? ""))
       throw this.#error(node, "has a no-break space", "Put the text in quotes to keep it");
+    if (this.#isFlow && /(?:^|\s)\/[/*]/.test(node.source ?? ""))
+      throw this.#error(node, "has a JSON comment", "Start a YAML comment with #");
   }
 
   /** A number is not quoted, because it may be a PIN. */

@@ -9,7 +9,7 @@ import { err, ok, type Result } from "../../core/base/result.ts";
 import { membersMax } from "../../core/raft/limits.ts";
 import { validateTiming } from "../../core/raft/options.ts";
 import { isNodeId } from "../../core/raft/types.ts";
-import { parseFile } from "../formats/parse.ts";
+import { jsonOrYaml, parseFile } from "../formats/parse.ts";
 import { isFields } from "../formats/reading.ts";
 import type { Issuer } from "../security/jwt/issuer.ts";
 import {
@@ -94,8 +94,6 @@ export type SettingsSources = {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly configFile: string | undefined;
   readonly readText: (path: string) => string;
-  /** Reads the settings file, whose encoding is then detected. Default: `readText`. */
-  readonly readBytes?: (path: string) => Uint8Array;
   /** The user's home directory. Without it there is no `localSecretFile`. */
   readonly homeDirectory?: string | undefined;
   /** The machine's host name. With `peers`, it is the default for the node's name and URLs. */
@@ -113,8 +111,7 @@ export function readSettings(sources: SettingsSources): Result<MergedSources, Se
   const unknown = unknownVariable(env);
   if (unknown !== undefined) return err(unknown);
   const path = sources.configFile ?? sources.env[settingsFileEnv];
-  const file =
-    path === undefined ? ok({}) : readFileValues(path, sources.readBytes ?? sources.readText);
+  const file = path === undefined ? ok({}) : readFileValues(path, sources.readText);
   if (!file.ok) return file;
   const given: Record<string, unknown> = {};
   const optionSources: Record<string, OptionSource> = {};
@@ -635,19 +632,19 @@ function parseUrls(text: string): Result<readonly string[], string> {
 /** Reads option values from a YAML, JSON or TOML file and rejects names that are not options. */
 function readFileValues(
   path: string,
-  read: (path: string) => Uint8Array | string,
+  readText: SettingsSources["readText"],
 ): Result<Readonly<Record<string, unknown>>, SettingsError> {
   const reject = (message: string) =>
     err({ option: "config", message: `config file ${path}: ${message}`, exitCode: 2 as const });
-  let bytes: Uint8Array | string;
+  let text: string;
   try {
-    bytes = read(path);
+    text = readText(path);
   } catch (error) {
     return reject(messageOf(error));
   }
   // Any other name means YAML or JSON, whatever its extension suggests.
-  const name = /\.(?:toml|jsonc?)$/i.test(path) ? path : "settings.yaml";
-  const parsed = parseFile(bytes, { name, warn: () => {} });
+  const syntax = /\.(?:toml|jsonc?|ya?ml)$/i.test(path) ? undefined : jsonOrYaml(text);
+  const parsed = parseFile(text, { name: path, syntax, warn: () => {} });
   if (!parsed.ok) return reject(parsed.error);
   const { documents } = parsed.value;
   if (documents.length > 1) return reject(`has ${documents.length} documents, but must have one`);

@@ -2,10 +2,12 @@
  * Files outside the data directory. They may be on a mount that hangs, or be a FIFO that nothing
  * writes to.
  */
+
 import fs from "node:fs";
 import { resolve } from "node:path";
 import { promisify } from "node:util";
 import { type Helper, HelperUnavailable, helperOnDemand } from "./helper-process.ts";
+import { fileText } from "./text-file.ts";
 
 export type FileCalls = Pick<Helper, "call" | "keepAlive">;
 
@@ -58,6 +60,6 @@ export type FileText = { readonly text: string; readonly mode: number };
 export async function readWithMode(path: string, through?: FileCalls): Promise<FileText> {
   const absolute = resolve(path);
   const calls = through ?? (await callsFor(absolute, reader));
-  const text = await calls.call("readFile", absolute, "utf8");
+  const text = fileText(path, await calls.call("readFile", absolute));
   return { text, mode: (await calls.call("stat", absolute)).mode };
 }

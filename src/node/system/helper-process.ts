@@ -19,7 +19,7 @@ type Calls = {
   readdir(path: string): string[];
   mkdir(path: string, options: { readonly mode: number }): void;
   rm(path: string, options: { readonly force: true }): void;
-  readFile(path: string, encoding: "utf8"): string;
+  readFile(path: string): Uint8Array;
   open(path: string, flags: string, mode?: number): number;
   /** Returns the next bytes, and none at the end of the file. */
   read(fd: number, bytesMax: number): Uint8Array;

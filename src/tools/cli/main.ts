@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { Command } from "commander";
 import { maskedUrl } from "../../../openapi/client/base/masked-url.ts";
 import { messageOf } from "../../core/base/assert.ts";
@@ -114,16 +114,6 @@ function exitOnOutputError(error: NodeJS.ErrnoException): never {
   process.exit(exitCodes.cannotWrite);
 }
 
-/** Reads the version from package.json, which is one level further up in the compiled package. */
 function version(): string {
-  for (const path of ["../../package.json", "../../../package.json", "../../../../package.json"]) {
-    try {
-      const content: unknown = JSON.parse(readFileSync(new URL(path, import.meta.url), "utf8"));
-      if (typeof content === "object" && content !== null && "version" in content)
-        return String(content.version);
-    } catch {
-      // Try the other depth.
-    }
-  }
-  return "unknown";
+  return createRequire(import.meta.url)("keyhold/package.json").version;
 }

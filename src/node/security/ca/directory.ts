@@ -2,9 +2,12 @@
  * Keeps a CA and its certificates in one directory: `ca.crt` and `ca.key`, `node-n1.crt` and
  * `node-n1.key`, and so on.
  */
+
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { dayMs } from "../../../core/base/units.ts";
+import { readTextSync } from "../../system/text-file.ts";
 import { writeAtomically } from "../../system/write-file.ts";
 import type { Issued, Subject, Validity } from "./issuer.ts";
 
@@ -19,7 +22,6 @@ export type CertificateFiles = Paths & {
   readonly isNewCa: boolean;
 };
 
-const dayMs = 86_400_000;
 const authorityDays = 3_650;
 /** Certificates are backdated, so that a machine whose clock is behind accepts them. */
 const clockSkewMs = 3_600_000;
@@ -39,7 +41,7 @@ export async function certify(
   const ca = pathsOf(directory, "ca");
   const isNewCa = !existsSync(ca.cert);
   if (isNewCa) write(ca, await createAuthority("keyhold", validFor(authorityDays)));
-  const authority = { cert: readFileSync(ca.cert, "utf8"), key: readFileSync(ca.key, "utf8") };
+  const authority = { cert: readTextSync(ca.cert), key: readTextSync(ca.key) };
   const caEnd = new Date(new X509Certificate(authority.cert).validTo);
   if (caEnd.getTime() <= Date.now())
     throw new Error(

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import type { ClientTls } from "../../../../openapi/client/connection/host-fetch.ts";
 import { isReadableOnce } from "../../../../openapi/client/environment.ts";
@@ -10,6 +10,7 @@ import {
 import { messageOf } from "../../../core/base/assert.ts";
 import { jsonAsWritten } from "../../../core/base/exact-json.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 import { say } from "../terminal/messages.ts";
 import type { ConnectionFlags } from "./connection-flags.ts";
 import {
@@ -73,7 +74,7 @@ export function resolveConnection(
   const tokenFile = given.slice(1);
   try {
     return checkedToken(
-      { ...connection, tokenFile, token: readFileSync(tokenFile, "utf8").trim() },
+      { ...connection, tokenFile, token: readTextSync(tokenFile).trim() },
       `the token file ${tokenFile}`,
     );
   } catch (error) {
@@ -233,7 +234,7 @@ export function tlsOf(connection: Connection): Result<ClientTls, string> {
     const path = files[name] ?? "";
     if (path === "") continue;
     try {
-      const text = pipedTexts.get(path) ?? readFileSync(path, "utf8");
+      const text = pipedTexts.get(path) ?? readTextSync(path);
       if (isReadableOnce(path)) pipedTexts.set(path, text);
       tls[name] = text;
     } catch (error) {
@@ -250,7 +251,7 @@ function tokenOf({ token, tokenFile, loginFile }: Connection): ClientOptions["to
 
 /** A long-running subcommand can outlive its token and certificates, so it rereads their files. */
 function readerOf(path: string | undefined): (() => string) | undefined {
-  return !path || isReadableOnce(path) ? undefined : () => readFileSync(path, "utf8");
+  return !path || isReadableOnce(path) ? undefined : () => readTextSync(path);
 }
 
 /** The nodes of `keyhold dev`. */

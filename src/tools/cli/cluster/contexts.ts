@@ -1,9 +1,11 @@
 // The file in which `keyhold context` saves the user's clusters.
-import { mkdirSync, readFileSync } from "node:fs";
+
+import { mkdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../../core/base/assert.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 import { writeAtomically } from "../../../node/system/write-file.ts";
 
 export type Context = {
@@ -38,7 +40,7 @@ export function contextsFile(env: Environment): string {
 export function readContexts(file: string): Result<Contexts, string> {
   let text: string;
   try {
-    text = readFileSync(file, "utf8");
+    text = readTextSync(file);
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT")
       return ok({ current: null, contexts: {} });

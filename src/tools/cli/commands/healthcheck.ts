@@ -1,9 +1,9 @@
-import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { messageOf } from "../../../core/base/assert.ts";
 import { urlHost } from "../../../node/settings/discovery.ts";
 import { readSettings } from "../../../node/settings/settings.ts";
 import { requestText } from "../../../node/system/http-client.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 import { environmentFrom } from "../node/environment-file.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { examples, fail } from "../terminal/messages.ts";
@@ -41,8 +41,7 @@ async function checkReady(configFile: string | undefined): Promise<void> {
     flags: {},
     env: env ?? process.env,
     configFile: env === undefined ? configFile : undefined,
-    readText: (path) => readFileSync(path, "utf8"),
-    readBytes: (path) => readFileSync(path),
+    readText: readTextSync,
   });
   if (!settings.ok) throw new Error(settings.error.message);
   const { apiHost, apiPort, apiCertFile, apiClientCaFile, peerCertFile, peerKeyFile } =
@@ -54,7 +53,7 @@ async function checkReady(configFile: string | undefined): Promise<void> {
   const certificate =
     apiClientCaFile === "" || peerCertFile === ""
       ? {}
-      : { cert: readFileSync(peerCertFile), key: readFileSync(peerKeyFile) };
+      : { cert: readTextSync(peerCertFile), key: readTextSync(peerKeyFile) };
 
   let reason: string;
   try {

@@ -12,7 +12,7 @@ import { defined } from "../../../../openapi/client/options.ts";
 import { ExactNumber } from "../../../core/base/exact-json.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
 import { valueBytesMax } from "../../../core/machine/limits.ts";
-import { utf8Of } from "../../../node/formats/text.ts";
+import { decodeText, utf8Of } from "../../../node/formats/text.ts";
 import { mask } from "../../shared/access/sensitive.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { guardedDelete, guardedPut, ifHeldOption } from "../cluster/guarded-writes.ts";
@@ -23,6 +23,7 @@ import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
 import {
   intactArgument,
+  isTextFile,
   type Typed,
   typedArgument,
   typedFile,
@@ -273,29 +274,38 @@ async function givenValue(
   if (text !== undefined || file === undefined) {
     return err("pass exactly one value: as an argument, or with --file (- reads standard input)");
   }
-  const bytes = readFileWithin(
+  const read = readFileWithin(
     file,
     readBytesMax,
     `a value can have at most ${valueBytesMax / 2 ** 20} MiB`,
   );
-  if (!bytes.ok) return bytes;
+  if (!read.ok) return read;
   const name = fileLabel(file);
+  const bytes = string === true || isTextFile(file, type) ? inUtf8(read.value, name) : read.value;
   if (string === true) {
-    const content = utf8Of(bytes.value);
+    const content = utf8Of(bytes);
     return content === undefined
       ? err(`${name} is not UTF-8; omit --string to store its bytes`)
       : asText(content, type);
   }
-  const verbatim = verbatimFile(file, bytes.value, type);
+  const verbatim = verbatimFile(file, bytes, type);
   if (verbatim !== undefined)
-    return bytes.value.length > valueBytesMax ? typedFile(name, bytes.value, type) : verbatim;
+    return bytes.length > valueBytesMax ? typedFile(name, bytes, type) : verbatim;
   const { jsonTextOf } = await import("../documents/json-file.ts");
-  const json = jsonTextOf(bytes.value, { name, syntax: "json" });
+  const json = jsonTextOf(bytes, { name, syntax: "json" });
   if (!json.ok) return json;
   say(
     `Converted ${name} to plain UTF-8 JSON. Use --type application/octet-stream to keep its bytes.`,
   );
   return typedFile(name, Buffer.from(json.value), type ?? "application/json");
+}
+
+/** Converts UTF-16, which Windows PowerShell writes. Other bytes stay as they are. */
+function inUtf8(bytes: Buffer, name: string): Buffer {
+  const text = utf8Of(bytes) === undefined ? decodeText(bytes) : undefined;
+  if (text?.ok !== true) return bytes;
+  say(`Converted ${name} to UTF-8. Use --type application/octet-stream to keep its bytes.`);
+  return Buffer.from(text.value);
 }
 
 /** With a JSON content type, the text is still parsed. */

@@ -1,6 +1,6 @@
-import { readFile } from "node:fs/promises";
 import { type Command, Option } from "commander";
 import { messageOf } from "../../../core/base/assert.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 import { becomeOwner } from "../node/directory-owner.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { principalName } from "../terminal/flag-values.ts";
@@ -54,9 +54,7 @@ async function recover(
   let named = (message: string): string => message;
   try {
     const supplied =
-      tokenFile === undefined
-        ? undefined
-        : approvalOf(await readFile(tokenFile, "utf8"), principal);
+      tokenFile === undefined ? undefined : approvalOf(readTextSync(tokenFile), principal);
     const owned = becomeOwner(directories);
     named = owned.named;
     const { wanted, tokenPath } = await approveToken(owned.paths, {

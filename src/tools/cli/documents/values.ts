@@ -23,7 +23,17 @@ const typeOfName: Readonly<Record<string, string>> = {
 };
 
 function contentTypeOf(name: string): string | undefined {
-  return typeOfName[extname(name)];
+  return typeOfName[extname(name).toLowerCase()];
+}
+
+/**
+ * Whether a file is text, whatever its bytes are. Other files may be binary data that only starts
+ * like a byte order mark.
+ */
+export function isTextFile(name: string, contentType: string | undefined): boolean {
+  return contentType === undefined
+    ? /\.(?:txt|html|css|ya?ml|toml|ini|properties|env|conf)$/i.test(name)
+    : /^text\//i.test(contentType);
 }
 
 /** Matches a version such as 1.10, which a JSON parser turns into 1.1. */

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { homedir, hostname } from "node:os";
 import { messageOf } from "../../../core/base/assert.ts";
 import type { Result } from "../../../core/base/result.ts";
@@ -6,6 +5,7 @@ import { reachabilityWarning } from "../../../node/settings/address-warnings.ts"
 import { type OptionName, options } from "../../../node/settings/options.ts";
 import type { SettingsError, SettingsSources } from "../../../node/settings/settings.ts";
 import { loadSettings, type NodeSettings, readSettings } from "../../../node/settings/settings.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 import { fail, say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { environmentFrom } from "./environment-file.ts";
@@ -30,8 +30,7 @@ function sourcesOf(
     flags,
     env,
     configFile: typeof config === "string" ? config : undefined,
-    readText: (path) => readFileSync(path, "utf8"),
-    readBytes: (path) => readFileSync(path),
+    readText: readTextSync,
     homeDirectory: homeDirectory(),
     hostName: hostname(),
   };

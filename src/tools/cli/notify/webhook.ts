@@ -2,11 +2,12 @@
  * Sends requests to a webhook, signed as https://www.standardwebhooks.com specifies. The URL is a
  * credential too, so no message here contains a part of it, of the secret or of a response body.
  */
+
 import { createHmac } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { isLoopback, proxyVariablesFor } from "../../../../openapi/client/connection/host-fetch.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
 import { HttpFailure, type HttpResponse, send } from "../../../node/system/http-client.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 import type { FailedAttempt } from "./retry.ts";
 
 export type Webhook = {
@@ -55,7 +56,7 @@ export function unusedProxyWarning(url: URL, env: Environment): string | undefin
 function readVariable(env: Environment, name: string): Result<string, string> {
   const given = env[name] ?? "";
   try {
-    return ok((given.startsWith("@") ? readFileSync(given.slice(1), "utf8") : given).trim());
+    return ok((given.startsWith("@") ? readTextSync(given.slice(1)) : given).trim());
   } catch (error) {
     return err(`cannot read the file that ${name} names (${codeOf(error)})`);
   }

@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { messageOf } from "../../../core/base/assert.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
@@ -7,6 +6,7 @@ import { takeOverCommand } from "../../../node/backup/ownership.ts";
 import type { S3Settings } from "../../../node/backup/s3-location.ts";
 import { type Keyring, parseKeyFile } from "../../../node/security/encryption.ts";
 import { awsVariablesOf } from "../../../node/settings/aws.ts";
+import { readTextSync } from "../../../node/system/text-file.ts";
 
 export type KeyFlags = { readonly encryptionKeyFile?: string };
 export type SourceFlags = KeyFlags & S3Flags;
@@ -93,7 +93,7 @@ export function masterKeysOf({
 }: KeyFlags): Result<Keyring | undefined, string> {
   if (path === undefined || path === "") return ok(undefined);
   try {
-    const keys = parseKeyFile(readFileSync(path, "utf8"));
+    const keys = parseKeyFile(readTextSync(path));
     return keys.ok ? keys : err(`${path}: ${keys.error}`);
   } catch (error) {
     return err(`cannot read ${path}: ${messageOf(error)}`);

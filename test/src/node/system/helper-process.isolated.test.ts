@@ -20,7 +20,7 @@ test("a call that hangs delays no other, and its timeout ends the process with i
   fakeTimeouts();
   const start = newHelper();
   const helper = start();
-  const hanging = helper.call("readFile", join(directory, "fifo"), "utf8").catch((error) => error);
+  const hanging = helper.call("readFile", join(directory, "fifo")).catch((error) => error);
   const fd = await helper.call("open", join(directory, "file"), "w");
   await expect(helper.call("stat", join(directory, "missing"))).rejects.toMatchObject({
     code: "ENOENT",

@@ -155,6 +155,19 @@ test("put --file converts JSON with comments, and rejects a huge file", async ()
   });
 });
 
+test("put --file converts a text file from UTF-16, but no file that may be binary", async () => {
+  const bytes = Buffer.from("\uFEFFłódź", "utf16le");
+  for (const name of ["city.TXT", "city.bin"]) writeFileSync(join(directory, name), bytes);
+  expect((await run("put", "t/city/txt", "--file", "city.TXT")).stderr).toContain("Converted");
+  await run("put", "t/city/string", "--file", "city.bin", "--string");
+  await run("put", "t/city/bin", "--file", "city.bin");
+  expect(await stored("t/city/")).toEqual({
+    txt: "łódź",
+    string: "łódź",
+    bin: Uint8Array.from(bytes),
+  });
+});
+
 test("put --file stores text as a JSON string where a schema requires one", async () => {
   await admin.config.schemas.set("t/name", { type: "string" });
   save("name", "dark\r\n");

@@ -67,9 +67,7 @@ describe.each(samples)("%s", (name, text, values) => {
   test("is rejected in an encoding that would have to be guessed", () => {
     const error = expect.stringContaining("Save it as UTF-8");
     expect(read(name, utf16(text))).toEqual({ error });
-    expect(read(name, Buffer.from(text, "latin1"))).toEqual(
-      name === "a.properties" ? { values, warnings: [] } : { error },
-    );
+    expect(read(name, Buffer.from(text, "latin1"))).toEqual({ error });
   });
 });
 
@@ -96,9 +94,10 @@ test.each([
       1: { 10: "2.50" },
     },
   ],
-  ["a.json", "a: 1", { a: 1 }],
+  ["-", '{\n  // c\n  "a": 1\n}', { a: 1 }],
   ["-", "{a: 1}", { a: 1 }],
-  ["a.yaml", '{\n  // c\n  "a": 1\n}', { a: 1 }],
+  ["a.yaml", '{\n  # c\n  "a": b\n}', { a: "b" }],
+  ["a.yaml", "a: [/*, //b]", { a: ["/*", "//b"] }],
   ["my.cnf", "[a]\nb=1  ; c", { a: { b: "1" } }],
   [
     "a.yaml",
@@ -235,7 +234,14 @@ test.each([
   ["-", etcd({ kvs: [{ key: base64("a") }] }), "without --keys-only"],
   ["a.json", '{"a": tru}', "not valid JSON: invalid symbol in line 1"],
   ["a.json", '{"a": 1,\n"a": 2}', "repeats a in line 2"],
-  ["a.json", "{a:1}", "no value for a:1"],
+  ["-", "{a:1}", "no value for a:1"],
+  ["-", '{"a": tru}', "not valid JSON"],
+  ["a.json", "{'a': None}", "not valid JSON"],
+  ["a.json", '{"a": 1,\n"b": NaN}', "has NaN, which cannot be represented in JSON, in line 2"],
+  ["a.json", '{"a": -Infinity}', "has -Infinity"],
+  ["a.yaml", '{\n  // c\n  "a": 1\n}', "JSON comment in line 2"],
+  ["a.yaml", '{"a": 1 // c\n}', "JSON comment in line 1"],
+  ["a.properties", Uint8Array.of(97, 61, 0xb3, 0xf3, 0xbf, 107, 111), "Save it as UTF-8"],
   ["a.json", "[".repeat(100_000), "nested too deeply"],
   ["a.yml", `a: ${"[".repeat(100_000)}`, "nested too deeply"],
   ["a.yml", `a0: &a0 x\n${laughs}`, "aliases that expand"],
