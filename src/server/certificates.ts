@@ -6,6 +6,7 @@ import { createSecureContext, rootCertificates, type SecureContext } from "node:
 import type { CallTls } from "../../api/http/node-call.ts";
 import type { Logger } from "../core/base/logger.ts";
 import { err, ok, type Result } from "../core/base/result.ts";
+import { dayMs } from "../core/base/units.ts";
 import {
   type Credentials,
   certificatesIn,
@@ -32,7 +33,6 @@ export function daysLeftGauge({ daysLeft }: NodeCertificates): NodeGauge {
   return { name: "keyhold_certificate_days_left", value: () => daysLeft() ?? Number.NaN };
 }
 
-const dayMs = 86_400_000;
 /**
  * A certificate that expires sooner than this is logged as a warning, at the start and on each
  * reload.

@@ -1,7 +1,7 @@
+import { hourMs } from "../base/units.ts";
 import { tokensMax } from "../machine/limits.ts";
 import type { TableReader } from "../machine/state/tables.ts";
 
-const hourMs = 3_600_000;
 /** As for certificates. */
 const warningMs = 14 * 24 * hourMs;
 /** A token is in use for this long after a request, so that a daily job stays listed. */

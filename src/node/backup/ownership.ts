@@ -9,7 +9,7 @@
 //
 // No file is ever changed, so they need no conditional writes, and suit a bucket with a retention
 // policy. Nodes, restores and `doctor` all read them with `ownershipOf`, which does no I/O.
-import { formatAge } from "../../core/base/age.ts";
+import { formatAge } from "../../core/base/units.ts";
 
 export type ListedBackup = {
   readonly name: string;

@@ -1,5 +1,5 @@
 import type { ChangeRecord } from "../../../../openapi/client/index.ts";
-import { formatDuration } from "../terminal/text.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 
 /** The steps, labels and health key of a proposed rollout. */
 export function rolloutLines(rollout: ChangeRecord["rollout"]): readonly string[] {

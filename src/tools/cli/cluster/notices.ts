@@ -1,5 +1,7 @@
 /** Reports what a write keeps or leaves behind. Only a lost protection stops the write. */
+
 import type { KeyholdClient } from "../../../../openapi/client/index.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { lookup } from "../../shared/notices/common.ts";
 import { type KeyLease, leaseNotices, readTimesLeft } from "../../shared/notices/leases.ts";
 import {
@@ -9,7 +11,6 @@ import {
 } from "../../shared/notices/rules-left-behind.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
-import { formatDuration } from "../terminal/text.ts";
 
 export async function sayKeptLeases(
   client: KeyholdClient,

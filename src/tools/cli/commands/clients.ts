@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { defined } from "../../../../openapi/client/options.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import {
   type ClientState,
   clientName,
@@ -15,7 +16,7 @@ import { onCluster, type Session, withClusterFlags } from "../cluster/session.ts
 import type { Exit } from "../terminal/exit-codes.ts";
 import { duration } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
-import { formatDuration, plural } from "../terminal/text.ts";
+import { plural } from "../terminal/text.ts";
 
 type Flags = { readonly wait?: number };
 

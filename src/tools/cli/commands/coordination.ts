@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { Leader } from "../../../../openapi/client/index.ts";
 import { defined } from "../../../../openapi/client/options.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { previewRevoke, revokeLease } from "../../shared/coordination/interruptions.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import { runUnderLock } from "../programs/lock-run.ts";
@@ -11,7 +12,7 @@ import type { Report } from "../terminal/output.ts";
 import { formatList } from "../terminal/output.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
 import { column } from "../terminal/table.ts";
-import { commandLine, formatDuration, shellWord } from "../terminal/text.ts";
+import { commandLine, shellWord } from "../terminal/text.ts";
 
 type RunFlags = { readonly ttl: number; readonly value?: string };
 

@@ -1,9 +1,11 @@
 /** The subcommands of `keyhold job` with which an operator stops and starts runs. */
+
 import { userInfo } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Job, JobRunRecord } from "../../../../openapi/client/index.ts";
 import { defined } from "../../../../openapi/client/options.ts";
 import { tickText } from "../../../core/base/tick-text.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { cancelRuns } from "../../shared/coordination/cancel-runs.ts";
 import {
   describePause,
@@ -15,7 +17,7 @@ import {
 import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
-import { commandLine, formatDuration } from "../terminal/text.ts";
+import { commandLine } from "../terminal/text.ts";
 
 export type ReasonFlags = { readonly reason?: string; readonly by?: string };
 export type TickFlags = { readonly tick?: number };

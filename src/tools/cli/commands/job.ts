@@ -2,6 +2,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Job } from "../../../../openapi/client/index.ts";
 import { jobDefaults } from "../../../../openapi/client/jobs/options.ts";
 import { tickText } from "../../../core/base/tick-text.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { describePause, describeRequest, outcomeText, runMs } from "../../shared/doctor/jobs.ts";
 import { allItems, onCluster, type Session, withClusterFlags } from "../cluster/session.ts";
 import {
@@ -15,7 +16,7 @@ import { duration, integer, timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { type Block, paragraph } from "../terminal/output.ts";
 import { column } from "../terminal/table.ts";
-import { commandLine, formatDuration } from "../terminal/text.ts";
+import { commandLine } from "../terminal/text.ts";
 import {
   cancel,
   pause,

@@ -2,13 +2,14 @@ import { userInfo } from "node:os";
 import { type Command, Option } from "commander";
 import type { Lock } from "../../../../openapi/client/index.ts";
 import { defined } from "../../../../openapi/client/options.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { breakHold } from "../../shared/coordination/interruptions.ts";
 import { allItems, onCluster, withClusterFlags } from "../cluster/session.ts";
 import type { LockRunFlags } from "../programs/lock-run.ts";
 import { duration, integer, timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { column } from "../terminal/table.ts";
-import { type Cell, commandLine, formatDuration } from "../terminal/text.ts";
+import { type Cell, commandLine } from "../terminal/text.ts";
 
 const supervisionNote = `
 The program finds its hold in KEYHOLD_LOCK, KEYHOLD_FENCE, KEYHOLD_LEASE and KEYHOLD_STORE. With --also, these describe

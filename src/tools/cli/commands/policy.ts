@@ -1,6 +1,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import type { KeyholdClient, Policy } from "../../../../openapi/client/index.ts";
 import { defined } from "../../../../openapi/client/options.ts";
+import { dayMs } from "../../../core/base/units.ts";
 import { differenceText, policyDifferences } from "../../../core/machine/activity.ts";
 import { grantText } from "../../../core/machine/grants.ts";
 import { lockedOutBy, lockedOutText, readAccess } from "../../shared/doctor/proposers.ts";
@@ -252,6 +253,5 @@ export function policySetLine(prefix: string, policy: Policy): string {
 
 /** As `--keep-for` takes it, which is whole days for more than one. */
 function lifetimeText(ms: number): string {
-  const dayMs = 86_400_000;
   return ms < dayMs ? `${ms}ms` : `${Math.ceil(ms / dayMs)}d`;
 }

@@ -9,6 +9,7 @@ import type { KeyholdClient } from "../../../../openapi/client/index.ts";
 import { locate, originsOf, parentsOf } from "../../../../openapi/client/live/layers.ts";
 import { messageOf } from "../../../core/base/assert.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { fileBytesMax } from "../../../node/formats/reading.ts";
 import { decodeText, utf8Of } from "../../../node/formats/text.ts";
 import { TimeLimit } from "../../../node/system/time-limit.ts";
@@ -36,7 +37,6 @@ import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { timeOption } from "../terminal/flag-values.ts";
 import { examples, type Failure, fail, failWith, say } from "../terminal/messages.ts";
 import { writeData } from "../terminal/output.ts";
-import { formatDuration } from "../terminal/text.ts";
 
 type Flags = LayerFlags & {
   readonly out?: string;

@@ -1,6 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { pagesOf, type RolloutStep } from "../../../../openapi/client/index.ts";
 import { defined } from "../../../../openapi/client/options.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { planAfterRaise } from "../../shared/changes/rollouts.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { maskingFor, withMaskingFlags } from "../cluster/masking.ts";
@@ -12,7 +13,7 @@ import type { Exit } from "../terminal/exit-codes.ts";
 import { integer, lifetime, revision } from "../terminal/flag-values.ts";
 import { examples, fail, failWith, say } from "../terminal/messages.ts";
 import { column } from "../terminal/table.ts";
-import { commandLine, formatDuration, truncateLine } from "../terminal/text.ts";
+import { commandLine, truncateLine } from "../terminal/text.ts";
 
 type Labels = Readonly<Record<string, string>>;
 type Expecting = { readonly ifRevision?: { readonly revision: number } };

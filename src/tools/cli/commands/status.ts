@@ -1,6 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import type { Result } from "../../../core/base/result.ts";
+import { formatBytes } from "../../../core/base/units.ts";
 import { rivalFindings } from "../../shared/doctor/backup-findings.ts";
 import {
   durabilityFindings,
@@ -24,7 +25,7 @@ import { timeOption } from "../terminal/flag-values.ts";
 import { examples, failWith, say } from "../terminal/messages.ts";
 import { type Block, openScreen, paragraph, type Report } from "../terminal/output.ts";
 import { column, type Table } from "../terminal/table.ts";
-import { type Cell, formatBytes } from "../terminal/text.ts";
+import type { Cell } from "../terminal/text.ts";
 
 type Flags = { readonly watch?: true; readonly every: number };
 

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import { messageOf } from "../../../core/base/assert.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { openLocation, readCatalog } from "../../../node/backup/catalog.ts";
 import type { Listing } from "../../shared/doctor/procedure.ts";
 import { type S3Flags, s3SettingsFrom } from "../snapshot/flags.ts";
-import { formatDuration } from "../terminal/text.ts";
 
 /** Lists the backups in a directory or under an `s3://` prefix, or says why it cannot. */
 export async function listLocation(

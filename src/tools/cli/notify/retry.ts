@@ -1,7 +1,7 @@
 import { backoffMs } from "../../../core/base/backoff.ts";
 import type { Result } from "../../../core/base/result.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { pause } from "../cluster/standby.ts";
-import { formatDuration } from "../terminal/text.ts";
 
 export type FailedAttempt = { readonly detail: string; readonly retryAfterMs?: number };
 

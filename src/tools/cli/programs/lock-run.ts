@@ -19,11 +19,11 @@ import type {
 } from "../../../../openapi/client/index.ts";
 import { lossFrom } from "../../../../openapi/client/locks/hold.ts";
 import { defined } from "../../../../openapi/client/options.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { type Connection, clusterVariables } from "../cluster/connection.ts";
 import type { Session } from "../cluster/session.ts";
 import type { Exit } from "../terminal/exit-codes.ts";
 import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
-import { formatDuration } from "../terminal/text.ts";
 import { SignalRelay } from "./signals.ts";
 import { SupervisedProgram, type Variables } from "./supervisor.ts";
 

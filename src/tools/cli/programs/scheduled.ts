@@ -15,12 +15,13 @@ import { repeatChoice, supervised } from "../../../../openapi/client/jobs/option
 import { blockingAdvice } from "../../../../openapi/client/jobs/runner.ts";
 import { defined } from "../../../../openapi/client/options.ts";
 import { tickText } from "../../../core/base/tick-text.ts";
+import { formatDuration } from "../../../core/base/units.ts";
 import { describeRun } from "../../shared/doctor/jobs.ts";
 import type { Connection } from "../cluster/connection.ts";
 import type { Session } from "../cluster/session.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
-import { commandLine, formatDuration } from "../terminal/text.ts";
+import { commandLine } from "../terminal/text.ts";
 import { runHeld } from "./lock-run.ts";
 import { SignalRelay, signalOf } from "./signals.ts";
 import { findProgram, type SupervisedProgram } from "./supervisor.ts";

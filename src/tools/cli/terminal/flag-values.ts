@@ -1,8 +1,8 @@
 import { InvalidArgumentError, Option } from "commander";
 import { maskedUrl } from "../../../../openapi/client/base/masked-url.ts";
+import { dayMs, hourMs, minuteMs } from "../../../core/base/units.ts";
 
-const msOfUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const dayMs = 86_400_000;
+const msOfUnit: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: minuteMs, h: hourMs };
 
 /**
  * Parses `500ms`, `15s`, `2m` or `1h` to milliseconds. A bare number is rejected, because its unit

@@ -1,7 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
+import { dayMs } from "../../../core/base/units.ts";
 import { endOfSecond, type FilterText, isLiveOnly, kinds, localTime, periods } from "./filter.ts";
-
-const dayMs = 86_400_000;
 
 /** A choice from a list applies at once, and typed text when the form is submitted. */
 export function FilterForm(props: {

@@ -1,6 +1,8 @@
 /** Which changes Activity shows, and how it groups them. */
+
 import type { ConfigChange, ConfigEntry, WatchEvent } from "../../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
+import { hourMs } from "../../../core/base/units.ts";
 import { involves, isBookkeeping, isCounter } from "../../../core/machine/activity.ts";
 import { isRule, stagedRoot } from "../../../core/machine/rule-keys.ts";
 
@@ -52,7 +54,6 @@ export const kinds = {
   members: "Members (live only)",
 } as const;
 
-const hourMs = 3_600_000;
 export const defaultPeriod = "7d";
 const defaultPeriodMs = 7 * 24 * hourMs;
 export const periods: ReadonlyMap<string, { readonly label: string; readonly ms: number }> =

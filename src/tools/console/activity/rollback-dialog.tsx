@@ -1,4 +1,5 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { hourMs } from "../../../core/base/units.ts";
 import type { LeftOut } from "../../shared/changes/left-out.ts";
 import { namesText } from "../../shared/notices/common.ts";
 import type { Outcome } from "../changes/changes.ts";
@@ -20,8 +21,6 @@ export type RolledBack = Rollback & {
   readonly outcome: Outcome;
   readonly leftOut: readonly LeftOut[];
 };
-
-const hourMs = 3_600_000;
 
 /**
  * Previews a rollback and applies it. Given only a path, it first asks for the time. The preview

@@ -3,13 +3,14 @@
 import { isJson, isSameValue } from "../../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../core/base/exact-json.ts";
+import { formatBytes } from "../../../core/base/units.ts";
 import { differenceText, policyDifferences } from "../../../core/machine/activity.ts";
 import { nameOf } from "../../../core/machine/caller.ts";
 import { deletionType, policyScope, stagedRoot } from "../../../core/machine/rule-keys.ts";
 import { textInBytes } from "../../../node/formats/text.ts";
 import { threeWay } from "../../shared/changes/three-way.ts";
 import { type Content, isSame, textOf } from "../changes/content.ts";
-import { asRollout, moment, size } from "../words.ts";
+import { asRollout, moment } from "../words.ts";
 import type { KeyChange } from "./filter.ts";
 
 /** A change in one line, and the two sides of its diff. */
@@ -152,7 +153,7 @@ export function listed<Item>(changes: readonly Item[], describe: (change: Item) 
 
 export function preview(content: Content): string {
   const { value, contentType } = content;
-  if (isBinary(content)) return `${size(content.value.length)} of ${contentType}`;
+  if (isBinary(content)) return `${formatBytes(content.value.length)} of ${contentType}`;
   return shortened(isJson(contentType) ? jsonAsWritten.stringify(value) : textOf(content));
 }
 

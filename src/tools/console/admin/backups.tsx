@@ -1,10 +1,11 @@
 import type { BackupStatus, ClusterStatus } from "../../../../openapi/client/index.ts";
+import { formatBytes } from "../../../core/base/units.ts";
 import { backupFindings } from "../../shared/doctor/backup-findings.ts";
 import { Ago, Badge } from "../design/labels.tsx";
 import { useDenial } from "../design/permitted.tsx";
 import { Detail, Table } from "../design/table.tsx";
 import { Empty } from "../parts.tsx";
-import { count, counted, moment, size } from "../words.ts";
+import { count, counted, moment } from "../words.ts";
 import { LeaderLink, useBackups } from "./backup-status.tsx";
 import { Findings } from "./findings.tsx";
 import { Loaded, Page } from "./page.tsx";
@@ -82,7 +83,7 @@ function Schedule({
               </>
             ),
             Revision: ({ revision }) => count(revision),
-            Size: ({ bytes }) => size(bytes),
+            Size: ({ bytes }) => formatBytes(bytes),
             File: ({ name, storeId }) => (
               <>
                 <code>{name}</code>{" "}

@@ -1,10 +1,11 @@
+import { formatBytes } from "../../../core/base/units.ts";
 import type { ClusterView, MemberView } from "../../shared/doctor/view.ts";
 import { pageOn } from "../cluster.ts";
 import { Badge } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { useDenial } from "../design/permitted.tsx";
 import { Detail, Table } from "../design/table.tsx";
-import { count, size } from "../words.ts";
+import { count } from "../words.ts";
 import { DialogButton, Page, Usage } from "./page.tsx";
 
 const loadDialogs = () => import("./member-dialogs.tsx");
@@ -47,7 +48,7 @@ export function Members({ view }: { readonly view: ClusterView }) {
                   used={own.stateBytes}
                   max={own.stateBytesMax}
                   label={`Storage used by ${id}`}
-                  text={`${size(own.stateBytes)} of ${size(own.stateBytesMax)}`}
+                  text={`${formatBytes(own.stateBytes)} of ${formatBytes(own.stateBytesMax)}`}
                 />
                 <Detail>
                   Term {own.term}, applied {count(own.appliedIndex)} of {count(own.commitIndex)}

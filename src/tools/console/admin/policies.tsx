@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import type { Policy, Policies as PolicyList } from "../../../../openapi/generated/types.ts";
+import { formatBytes, sizeUnits, timeUnits } from "../../../core/base/units.ts";
 import { policyRoot } from "../../../core/machine/rule-keys.ts";
 import { allOf } from "../../shared/doctor/admin-tokens.ts";
 import { needsManage } from "../../shared/doctor/roles.ts";
@@ -9,20 +10,13 @@ import { Badge } from "../design/labels.tsx";
 import { lazy } from "../design/lazy.tsx";
 import { type Need, self, useDenial } from "../design/permitted.tsx";
 import { Detail } from "../design/table.tsx";
-import { count, counted, size } from "../words.ts";
+import { count, counted } from "../words.ts";
 import { LockedOut } from "./approval-access.tsx";
 import { ActionDialog, Checkbox, conflict, failedRead, formError, TextField } from "./forms.tsx";
 import { both, type Outcome } from "./loading.ts";
 import { Usage } from "./page.tsx";
 import { mergedPolicy, policyPatch } from "./policy-patch.ts";
-import {
-  duration,
-  numberOf,
-  QuantityField,
-  quantityOf,
-  sizeUnits,
-  timeUnits,
-} from "./quantities.tsx";
+import { duration, numberOf, QuantityField, quantityOf } from "./quantities.tsx";
 import { CommentField, nameOf, PrefixField, type Rule, RulesPage, saveRule } from "./rules.tsx";
 
 const LeaseWarnings = lazy(
@@ -131,13 +125,13 @@ function Quotas({ usage }: { readonly usage: PolicyUsage | undefined }) {
         />
       )}
       {bytesMax === undefined ? (
-        <span class="usage">{size(bytes)}</span>
+        <span class="usage">{formatBytes(bytes)}</span>
       ) : (
         <Usage
           used={bytes}
           max={bytesMax}
           label="Size quota used"
-          text={`${size(bytes)} of ${size(bytesMax)}`}
+          text={`${formatBytes(bytes)} of ${formatBytes(bytesMax)}`}
         />
       )}
       {counting && <Detail>Still counting the existing keys</Detail>}

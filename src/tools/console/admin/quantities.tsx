@@ -1,4 +1,5 @@
 // Durations and sizes that the user enters as an amount and a unit.
+import { timeUnits } from "../../../core/base/units.ts";
 import { counted } from "../words.ts";
 import { Select, TextField } from "./forms.tsx";
 
@@ -6,15 +7,6 @@ import { Select, TextField } from "./forms.tsx";
 type Units = Readonly<Record<string, number>>;
 /** An empty amount means that the quantity is not set. */
 export type Quantity = { readonly amount: string; readonly unit: string };
-
-export const timeUnits: Units = {
-  millisecond: 1,
-  second: 1_000,
-  minute: 60_000,
-  hour: 3_600_000,
-  day: 86_400_000,
-};
-export const sizeUnits: Units = { byte: 1, kilobyte: 1e3, megabyte: 1e6, gigabyte: 1e9 };
 
 /**
  * Uses the largest unit that loses nothing, so that saving a form keeps the values that the user

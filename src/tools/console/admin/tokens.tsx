@@ -1,6 +1,7 @@
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import type { Principal, Token, TokenCreated } from "../../../../openapi/generated/types.ts";
 import { ok } from "../../../core/base/result.ts";
+import { dayMs } from "../../../core/base/units.ts";
 import { allOf, expiryWarningMs } from "../../shared/doctor/admin-tokens.ts";
 import { client } from "../cluster.ts";
 import { Ago, Badge } from "../design/labels.tsx";
@@ -14,7 +15,6 @@ import { both, fieldOf } from "./loading.ts";
 import { DialogButton, overlay } from "./page.tsx";
 
 const { identity } = client;
-const dayMs = 86_400_000;
 
 const secretLoss: Loss = {
   title: "Leave without the new token?",

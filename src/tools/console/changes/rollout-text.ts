@@ -1,10 +1,11 @@
+import { timeUnits } from "../../../core/base/units.ts";
 import type { Plan } from "../../shared/changes/rollouts.ts";
 
 export const units = {
-  seconds: 1_000,
-  minutes: 60_000,
-  hours: 3_600_000,
-  days: 86_400_000,
+  seconds: timeUnits.second,
+  minutes: timeUnits.minute,
+  hours: timeUnits.hour,
+  days: timeUnits.day,
 } as const;
 
 /** `20 minutes`, in the largest unit that divides it. */

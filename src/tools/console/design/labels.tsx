@@ -1,5 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { timeUnits } from "../../../core/base/units.ts";
 import { type Unsettled, withRepetitions } from "../repetitions.ts";
 import { holdView } from "../unsaved.ts";
 import { moment } from "../words.ts";
@@ -20,19 +21,17 @@ export function Loading() {
 }
 
 const relative = new Intl.RelativeTimeFormat("en");
-const units = [
-  ["day", 86_400_000],
-  ["hour", 3_600_000],
-  ["minute", 60_000],
-] as const;
+const units = ["day", "hour", "minute"] as const;
 
 /** `5 minutes ago`, as of the last render, with the exact time as a tooltip. */
 export function Ago({ time }: { readonly time: string }) {
   const ageMs = Date.now() - Date.parse(time);
-  const unit = units.find(([, ms]) => ageMs >= ms);
+  const unit = units.find((name) => ageMs >= timeUnits[name]);
   return (
     <time dateTime={time} title={moment(time)}>
-      {unit === undefined ? "just now" : relative.format(-Math.floor(ageMs / unit[1]), unit[0])}
+      {unit === undefined
+        ? "just now"
+        : relative.format(-Math.floor(ageMs / timeUnits[unit]), unit)}
     </time>
   );
 }

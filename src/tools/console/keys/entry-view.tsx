@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ConfigItem } from "../../../../openapi/client/index.ts";
+import { formatBytes } from "../../../core/base/units.ts";
 import { nameOf } from "../../../core/machine/caller.ts";
 import { isReserved, stagedRoot } from "../../../core/machine/rule-keys.ts";
 import type { Outcome } from "../changes/changes.ts";
@@ -18,7 +19,7 @@ import { Text } from "../design/text.tsx";
 import { isJson, tokensOf } from "../json-text.ts";
 import { EquivalentCommands, Problem } from "../parts.tsx";
 import { KeyRollout } from "../rollouts/key-rollout.tsx";
-import { count, keyUrl, moment, quoted, size } from "../words.ts";
+import { count, keyUrl, moment, quoted } from "../words.ts";
 import { notFound, readStored, type Stored } from "./stored.ts";
 
 const History = lazy(async () => (await import("./history.tsx")).History);
@@ -250,7 +251,7 @@ function Value({ stored }: { readonly stored: Stored }) {
   if (text === undefined) {
     return (
       <p class="value">
-        {size(bytes.length)} of {contentType}
+        {formatBytes(bytes.length)} of {contentType}
       </p>
     );
   }

@@ -1,7 +1,7 @@
 /** The findings about backups and their location. */
 import type { BackupStatus } from "../../../../openapi/client/index.ts";
-import { formatAge } from "../../../core/base/age.ts";
 import { isFromFuture } from "../../../core/base/future.ts";
+import { formatAge } from "../../../core/base/units.ts";
 import { takeOverCommand } from "../../../node/backup/ownership.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterView } from "./view.ts";
