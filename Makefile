@@ -133,7 +133,7 @@ contract: document
 
 lint: document
 	@$(bin)/biome ci --colors=off .
-	@node test/lint/module-cycles.ts
+	@node test/lint/imports.ts
 
 unused: document
 	@$(bin)/knip --treat-config-hints-as-errors

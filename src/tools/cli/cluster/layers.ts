@@ -1,12 +1,12 @@
 /** The layers of `env`, `render` and `export`: their flags, checks and origins. */
+
 import { isDeepStrictEqual } from "node:util";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { ConfigItem, KeyholdClient } from "../../../../openapi/client/index.ts";
+import type { ConfigItem, KeyholdClient, MergeRule } from "../../../../openapi/client/index.ts";
 import {
   describeConflict,
   type Layered,
   Layers,
-  type MergeRule,
   mergeRules,
 } from "../../../../openapi/client/live/layers.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
