@@ -39,7 +39,7 @@ export type AppOptions = {
   readonly metrics: Metrics;
   readonly logger: Logger;
   readonly limits: ApiLimits;
-  /** The files of the web UI. Default: none. */
+  /** The files of the console. Default: none. */
   readonly pages?: Pages;
   /** Default: off. */
   readonly auth?: Authentication;

@@ -127,7 +127,7 @@ const first = await build({
 const others = await build({
   ...settings,
   entryPoints: later,
-  // Two levels below dist, because `read-pages.ts` finds the web UI relative to its own location.
+  // Two levels below dist, because `read-pages.ts` finds the console relative to its own location.
   outdir: `${directory}/modules`,
   // Code that a subcommand does not need goes into chunks that it never opens.
   splitting: true,

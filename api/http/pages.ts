@@ -73,5 +73,5 @@ export type PageFile = {
   readonly etag: string;
 };
 
-/** The built files of the web UI, by URL path. */
+/** The built files of the console, by URL path. */
 export type Pages = ReadonlyMap<string, PageFile>;

@@ -32,7 +32,7 @@ import { bindResolveRoute } from "./config/resolve-route.ts";
 import { bindRolloutRoutes } from "./config/rollout-routes.ts";
 import { bindTransactionRoute } from "./config/transaction-route.ts";
 import { bindAuditRoute } from "./events/audit-routes.ts";
-import { bindChangesRoute } from "./events/changes-route.ts";
+import { bindEventSourceRoute } from "./events/event-source-route.ts";
 import { bindWatchRoute } from "./events/watch-over-http.ts";
 import { bindElectionRoutes } from "./locks/election-routes.ts";
 import { bindJobRoutes } from "./locks/job-routes.ts";
@@ -76,7 +76,7 @@ export function bindRestRoutes(app: Express, context: Context, node: NodeFacts &
   bindAuditRoute(router, context);
   bindSnapshotRoute(router, context);
   bindBackupRoutes(router, context);
-  bindChangesRoute(router, context);
+  bindEventSourceRoute(router, context);
   bindWatchRoute(router, context);
   bindSignOnRoutes(router, context);
   bindOpsRoutes(router, context, node);

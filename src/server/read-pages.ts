@@ -1,5 +1,5 @@
 /**
- * Reads the web UI and the references, which the build has compressed. A node reads them at its
+ * Reads the console and the references, which the build has compressed. A node reads them at its
  * start, because its installation may hang or be replaced while it runs.
  */
 import { createHash } from "node:crypto";
@@ -20,7 +20,7 @@ const contentTypes: Readonly<Record<string, string>> = {
 
 const renamed: Readonly<Record<string, string>> = { "/ui/ui.html": "/ui", "/docs.html": "/docs" };
 
-/** The files of the web UI and the references by URL path. Empty if they were not built. */
+/** The files of the console and the references by URL path. Empty if they were not built. */
 export function readPages(directory = builtDirectory): Pages {
   const pages = new Map([
     ...filesIn(directory, "/ui"),

@@ -1,4 +1,4 @@
-/** Builds the web UI and replaces the given directory with it: `node src/tools/console/build.ts dist/ui`. */
+/** Builds the console and replaces the given directory with it: `node src/tools/console/build.ts dist/ui`. */
 import { copyFileSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -54,7 +54,7 @@ test("a file is sent compressed only for a client that accepts gzip", async () =
   }
 });
 
-test("the root path redirects to the web UI", async () => {
+test("the root path redirects to the console", async () => {
   for (const path of ["/", "/ui/"]) {
     const led = await get(path);
     expect([

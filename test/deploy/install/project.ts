@@ -101,7 +101,7 @@ export async function startCluster(
   return (await startDev(3, [], { cwd: temporaryDirectory(), main: cli, env })).urls;
 }
 
-/** Puts, gets, watches and locks with the installed CLI, and loads the web UI. */
+/** Puts, gets, watches and locks with the installed CLI, and loads the console. */
 export async function expectCliToWork(cli: string, endpoints: readonly string[]): Promise<void> {
   const env = { KEYHOLD_ENDPOINTS: endpoints.join(",") };
   const keyhold = (...args: string[]) => run(tmpdir(), [cli, ...args], env);

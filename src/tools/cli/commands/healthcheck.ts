@@ -4,7 +4,7 @@ import { urlHost } from "../../../node/settings/discovery.ts";
 import { readSettings } from "../../../node/settings/settings.ts";
 import { requestText } from "../../../node/system/http-client.ts";
 import { readTextSync } from "../../../node/system/text-file.ts";
-import { environmentFrom } from "../node/environment-file.ts";
+import { environmentFrom } from "../server/environment-file.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
 import { examples, fail } from "../terminal/messages.ts";
 

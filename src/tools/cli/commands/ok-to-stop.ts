@@ -31,7 +31,7 @@ export function defineOkToStop(command: Command): void {
 }
 
 async function okToStop({ config: path, shutdown = false }: Flags): Promise<Exit> {
-  const { settingsOfService } = await import("../node/settings.ts");
+  const { settingsOfService } = await import("../server/settings.ts");
   const loaded = settingsOfService({ config: path });
   if (!loaded.ok) return fail("usage", loaded.error.message);
   const { discovery } = loaded.value;

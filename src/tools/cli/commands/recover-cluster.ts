@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { messageOf } from "../../../core/base/assert.ts";
-import { becomeOwner } from "../node/directory-owner.ts";
+import { becomeOwner } from "../server/directory-owner.ts";
 import {
   type KeyFlags,
   keyFileOption,

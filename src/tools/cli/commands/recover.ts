@@ -1,7 +1,7 @@
 import { type Command, Option } from "commander";
 import { messageOf } from "../../../core/base/assert.ts";
 import { readTextSync } from "../../../node/system/text-file.ts";
-import { becomeOwner } from "../node/directory-owner.ts";
+import { becomeOwner } from "../server/directory-owner.ts";
 import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { principalName } from "../terminal/flag-values.ts";
 import { examples, fail, say } from "../terminal/messages.ts";

@@ -12,7 +12,7 @@ export function defineServer(command: Command): void {
       ),
     )
     .action(async (flags: Record<string, unknown>) => {
-      const { runServer } = await import("../node/run.ts");
+      const { runServer } = await import("../server/run.ts");
       await runServer(flags);
     });
 }
@@ -58,7 +58,7 @@ export function defineConfig(command: Command): void {
         ),
       )
       .action(async (flags: Record<string, unknown>) => {
-        const { checkSettings, printSettings } = await import("../node/settings.ts");
+        const { checkSettings, printSettings } = await import("../server/settings.ts");
         process.exitCode = await (name === "check" ? checkSettings(flags) : printSettings(flags));
       });
   }

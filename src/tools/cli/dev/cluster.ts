@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../../core/base/assert.ts";
 import { defaultEndpoints, resolveConnection } from "../cluster/connection.ts";
 import { noContext } from "../cluster/contexts.ts";
-import { describeTakenPort, isPortFree } from "../node/ports.ts";
+import { describeTakenPort, isPortFree } from "../server/ports.ts";
 import { endEchoedLine, say } from "../terminal/messages.ts";
 import { paragraph, writeLines } from "../terminal/output.ts";
 import { plural, shellWord } from "../terminal/text.ts";
@@ -219,7 +219,7 @@ function announce(nodes: readonly DevNode[], { dataDir, auth, tookMs, tokenFile 
     "",
     ...nodes.map((node) => `  ${node.id}  ${node.apiUrl}  (process ${node.pid})`),
     "",
-    `Web UI: ${first}/ui`,
+    `Console: ${first}/ui`,
     "",
     "Write a key, read it back and acquire a lock. Any node accepts any request:",
     "",

@@ -1,5 +1,5 @@
 /**
- * Parses permissions in the syntax of the CLI and the web UI:
+ * Parses permissions in the syntax of the CLI and the console:
  * `read,write:config:billing/*`.
  */
 import type { Grant, PermissionQuery } from "../../../../openapi/client/index.ts";

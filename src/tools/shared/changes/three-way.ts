@@ -1,5 +1,5 @@
 /**
- * Three-way diff and merge of JSON values, for the CLI and the web UI. It must also run in a
+ * Three-way diff and merge of JSON values, for the CLI and the console. It must also run in a
  * browser.
  */
 import { ExactNumber } from "../../../core/base/exact-json.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readText } from "../../../../src/node/system/files.ts";
 import { resolveConnection, tlsOf } from "../../../../src/tools/cli/cluster/connection.ts";
-import { settingsOf } from "../../../../src/tools/cli/node/settings.ts";
+import { settingsOf } from "../../../../src/tools/cli/server/settings.ts";
 import { temporaryDirectory } from "../../../kit/temporary-directory.ts";
 
 const secret = "s".repeat(32);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import {
   isEnvironmentFile,
   parseEnvironmentFile,
-} from "../../../../src/tools/cli/node/environment-file.ts";
+} from "../../../../src/tools/cli/server/environment-file.ts";
 
 test.each([
   ["A=1\r\n\r\n  B = two words \t\r\nC=", { A: "1", B: "two words", C: "" }],

@@ -1,4 +1,4 @@
-/** Browser tests of the web UI on a real cluster: live updates, editing and accessibility. */
+/** Browser tests of the console on a real cluster: live updates, editing and accessibility. */
 import { join } from "node:path";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";

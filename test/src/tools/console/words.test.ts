@@ -1,4 +1,4 @@
-/** The web UI's text and layout logic, without a browser. */
+/** The console's text and layout logic, without a browser. */
 
 import { describe, expect, test } from "vitest";
 import { healthOf, leaderOf, type NodeView } from "../../../../src/tools/console/health.ts";

@@ -9,7 +9,7 @@ import { temporaryDirectory } from "../../../../kit/temporary-directory.ts";
 
 /** Compiled once, because a process that loads a transpiler takes several times as long to start. */
 const [logger] = buildSync({
-  entryPoints: [join(projectRoot(), "src/tools/cli/node/logger.ts")],
+  entryPoints: [join(projectRoot(), "src/tools/cli/server/logger.ts")],
   bundle: true,
   platform: "node",
   write: false,

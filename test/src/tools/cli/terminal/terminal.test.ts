@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { errorTable } from "../../../../../openapi/client/index.ts";
 import { formatBytes, formatDuration } from "../../../../../src/core/base/units.ts";
-import { readable } from "../../../../../src/tools/cli/node/logger.ts";
+import { readable } from "../../../../../src/tools/cli/server/logger.ts";
 import { exitOf } from "../../../../../src/tools/cli/terminal/exit-codes.ts";
 import { duration, integer, urls } from "../../../../../src/tools/cli/terminal/flag-values.ts";
 import {

@@ -30,7 +30,7 @@ type Context = RouteContext &
 
 const streamHeaders = ["Content-Type", "text/event-stream"];
 
-export function bindChangesRoute(router: Router, context: Context): void {
+export function bindEventSourceRoute(router: Router, context: Context): void {
   const check = context.contract.schema("WatchTarget");
   router.bind(
     "streamChanges",
