@@ -4,7 +4,7 @@ import { depthMax, FormatError, objectOf, tooDeep, type Warn } from "./reading.t
 
 type Open = { readonly items: unknown[] | Map<string, unknown>; name: string };
 
-/** Parses JSON that may have comments and trailing commas. Throws FormatError. */
+/** Parses JSON that may have comments and trailing commas. Empty text is null. Throws FormatError. */
 export function parseJson(text: string, warn?: Warn): unknown {
   const root: unknown[] = [];
   const outer: Open[] = [];
@@ -49,7 +49,7 @@ export function parseJson(text: string, warn?: Warn): unknown {
         );
       },
     },
-    { allowTrailingComma: true },
+    { allowTrailingComma: true, allowEmptyContent: true },
   );
-  return root[0];
+  return root[0] ?? null;
 }

@@ -234,6 +234,7 @@ test.each([
   ["-", etcd({ kvs: [{ key: base64("a") }] }), "without --keys-only"],
   ["a.json", '{"a": tru}', "not valid JSON: invalid symbol in line 1"],
   ["a.json", '{"a": 1,\n"a": 2}', "repeats a in line 2"],
+  ["a.json", "// none\n", "contains no keys"],
   ["-", "{a:1}", "no value for a:1"],
   ["-", '{"a": tru}', "not valid JSON"],
   ["a.json", "{'a': None}", "not valid JSON"],
