@@ -84,6 +84,8 @@ const parts = {
         "-p openapi/tsconfig.build.json --module commonjs --moduleResolution bundler --verbatimModuleSyntax false --outDir openapi/dist/cjs",
       );
       writeFileSync("openapi/dist/cjs/package.json", '{ "type": "commonjs" }\n');
+      const library = "openapi/dist/cjs/client/connection/socket-library";
+      cpSync(`${library}-commonjs.js`, `${library}.js`);
       // TypeScript compares a class with `#private` by its declaration, not by its members. A `Hold`
       // from one copy of the SDK would then not be a `Hold` to another.
       for (const file of filesIn("openapi/dist").filter((name) => name.endsWith(".d.ts")))

@@ -132,6 +132,12 @@ describe("on a cluster started by the installed CLI", () => {
     await expectToWork(["node", outfile], cause);
   });
 
+  test("the CommonJS build puts, watches and locks with a socket", async () => {
+    const source = sdkProgram("@keyhold/client", endpoints);
+    write("required.cjs", source.replaceAll(/import (.*) from (.*);/g, "const $1 = require($2);"));
+    await expectToWork(["node", "--no-require-module", "required.cjs"]);
+  });
+
   test.skipIf(lacks("deno")).each([
     ["--allow-net", /cannot use a WebSocket.*--allow-env/],
     ["--allow-net --allow-env", undefined],
