@@ -42,7 +42,8 @@ export type Connection = Context & {
 /**
  * Resolves the cluster from `--endpoints`, `--context`, KEYHOLD_ENDPOINTS or the selected context.
  * Fails if the last two name different clusters and no flag decides. The token comes from `--token`,
- * the context, KEYHOLD_TOKEN or `keyhold login`, in that order.
+ * the context, KEYHOLD_TOKEN or `keyhold login`, in that order. If KEYHOLD_ENDPOINTS selects the
+ * cluster, KEYHOLD_TOKEN comes before the context.
  */
 export function resolveConnection(
   flags: ConnectionFlags,
@@ -149,7 +150,10 @@ function selectCluster(flags: ConnectionFlags, env: Environment): Result<Connect
       `KEYHOLD_ENDPOINTS and ${chosen}, ${context.context}, name different clusters: they have no URL in common. To use the context, unset KEYHOLD_ENDPOINTS or pass --context ${context.context}. To use the variable, set KEYHOLD_CONTEXT=${noContext}`,
     );
   }
-  return ok(named === undefined ? fromVariables : { ...context, ...fromVariables });
+  if (named === undefined || context === undefined) return ok(fromVariables);
+  // Beside KEYHOLD_ENDPOINTS, the SDK uses KEYHOLD_TOKEN too. A context's token may grant more.
+  const { token: _, ...withoutToken } = context;
+  return ok({ ...(env["KEYHOLD_TOKEN"] ? withoutToken : context), ...fromVariables });
 }
 
 /** Returns the context `named`, or else the current one, if there is one. */

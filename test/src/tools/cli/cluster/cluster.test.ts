@@ -100,24 +100,28 @@ describe("connection settings", () => {
     });
 
     test.each([
-      [{ endpoints: ["http://u:pw@x"], ca: "/x.crt" }, "of-variable"],
-      [{ context: "prod" }, "of-prod"],
-      [{ context: "local" }, "of-variable"],
-    ])("a program inherits the cluster of %j", (flags, token) => {
-      const outer = {
-        KEYHOLD_ENDPOINTS: "http://other",
-        KEYHOLD_CA_FILE: "/other.crt",
-        KEYHOLD_TOKEN: "of-variable",
-      };
-      const parent = resolved(flags, outer);
-      if (!parent.ok) throw new Error(parent.error);
-      const variables = clusterVariables(parent.value);
-      expect(resolved({}, { ...outer, ...variables })).toEqual({
-        ok: true,
-        value: { ...parent.value, token, from: "KEYHOLD_ENDPOINTS" },
-      });
-      expect(JSON.stringify(variables)).not.toContain(token);
-    });
+      [{ endpoints: ["http://u:pw@x"], ca: "/x.crt" }, "of-variable", "of-variable"],
+      [{ context: "prod" }, "", "of-prod"],
+      [{ context: "prod" }, "of-variable", "of-variable"],
+      [{ context: "local" }, "of-variable", "of-variable"],
+    ])(
+      "a program inherits the cluster of %j, with KEYHOLD_TOKEN=%s",
+      (flags, KEYHOLD_TOKEN, token) => {
+        const outer = {
+          KEYHOLD_ENDPOINTS: "http://other",
+          KEYHOLD_CA_FILE: "/other.crt",
+          KEYHOLD_TOKEN,
+        };
+        const parent = resolved(flags, outer);
+        if (!parent.ok) throw new Error(parent.error);
+        const variables = clusterVariables(parent.value);
+        expect(resolved({}, { ...outer, ...variables })).toEqual({
+          ok: true,
+          value: { ...parent.value, token, from: "KEYHOLD_ENDPOINTS" },
+        });
+        expect(JSON.stringify(variables)).not.toContain(token);
+      },
+    );
   });
 
   test("a context has its own CA, the variable applies to plain endpoints, and --ca overrides both", () => {
