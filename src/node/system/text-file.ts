@@ -10,6 +10,9 @@ export function readTextSync(path: string): string {
 /** Throws if `bytes`, the content of the file at `path`, are not text. */
 export function fileText(path: string, bytes: Uint8Array): string {
   const text = decodeText(bytes);
-  if (!text.ok) throw new Error(`${path} ${text.error}`);
+  if (!text.ok)
+    throw new Error(
+      `${path} ${text.error}. A key or a certificate must be text, such as PEM, and not binary`,
+    );
   return text.value;
 }

@@ -12,7 +12,6 @@ import { defined } from "../../../../openapi/client/options.ts";
 import { ExactNumber } from "../../../core/base/exact-json.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
 import { valueBytesMax } from "../../../core/machine/limits.ts";
-import { decodeText, utf8Of } from "../../../node/formats/text.ts";
 import { mask } from "../../shared/access/sensitive.ts";
 import { withApprovalFlags } from "../cluster/approval.ts";
 import { guardedDelete, guardedPut, ifHeldOption } from "../cluster/guarded-writes.ts";
@@ -23,7 +22,7 @@ import { type ProposeFlags, propose } from "../documents/propose.ts";
 import { fileLabel, readFileWithin } from "../documents/read-file.ts";
 import {
   intactArgument,
-  isTextFile,
+  inUtf8,
   type Typed,
   typedArgument,
   typedFile,
@@ -281,13 +280,12 @@ async function givenValue(
   );
   if (!read.ok) return read;
   const name = fileLabel(file);
-  const bytes = string === true || isTextFile(file, type) ? inUtf8(read.value, name) : read.value;
-  if (string === true) {
-    const content = utf8Of(bytes);
-    return content === undefined
-      ? err(`${name} is not UTF-8; omit --string to store its bytes`)
-      : asText(content, type);
-  }
+  const utf8 = inUtf8(file, read.value, { contentType: type, isText: string === true });
+  if (!utf8.ok) return err(`${name} ${utf8.error}`);
+  const bytes = utf8.value;
+  if (bytes !== read.value)
+    say(`Converted ${name} to plain UTF-8. Use --type application/octet-stream to keep its bytes.`);
+  if (string === true) return asText(bytes.toString(), type);
   const verbatim = verbatimFile(file, bytes, type);
   if (verbatim !== undefined)
     return bytes.length > valueBytesMax ? typedFile(name, bytes, type) : verbatim;
@@ -298,14 +296,6 @@ async function givenValue(
     `Converted ${name} to plain UTF-8 JSON. Use --type application/octet-stream to keep its bytes.`,
   );
   return typedFile(name, Buffer.from(json.value), type ?? "application/json");
-}
-
-/** Converts UTF-16, which Windows PowerShell writes. Other bytes stay as they are. */
-function inUtf8(bytes: Buffer, name: string): Buffer {
-  const text = utf8Of(bytes) === undefined ? decodeText(bytes) : undefined;
-  if (text?.ok !== true) return bytes;
-  say(`Converted ${name} to UTF-8. Use --type application/octet-stream to keep its bytes.`);
-  return Buffer.from(text.value);
 }
 
 /** With a JSON content type, the text is still parsed. */

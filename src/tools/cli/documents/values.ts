@@ -23,17 +23,34 @@ const typeOfName: Readonly<Record<string, string>> = {
 };
 
 function contentTypeOf(name: string): string | undefined {
-  return typeOfName[extname(name).toLowerCase()];
+  return typeOfName[extname(name)];
 }
 
+const textName = /\.(?:txt|md|html|css|ya?ml|toml|ini|properties|conf|pem)$|\.env(?:\.[^/]*)?$/i;
+
 /**
- * Whether a file is text, whatever its bytes are. Other files may be binary data that only starts
- * like a byte order mark.
+ * Converts a text file for `put` to UTF-8. Returns `bytes` if there is nothing to convert, as for a
+ * binary file. JSON is converted when it is parsed.
  */
-export function isTextFile(name: string, contentType: string | undefined): boolean {
-  return contentType === undefined
-    ? /\.(?:txt|html|css|ya?ml|toml|ini|properties|env|conf)$/i.test(name)
-    : /^text\//i.test(contentType);
+export function inUtf8(
+  name: string,
+  bytes: Buffer,
+  { contentType, isText }: { readonly contentType: string | undefined; readonly isText: boolean },
+): Result<Buffer, string> {
+  if (!isText && contentType !== undefined && !/^text\//i.test(contentType)) return ok(bytes);
+  const [utf8, text] = [utf8Of(bytes), decodeText(bytes)];
+  const converted = text.ok ? ok(Buffer.from(text.value)) : undefined;
+  // Without an extension, it is a value, of which a byte order mark is no part.
+  if (utf8 !== undefined)
+    return (utf8.startsWith("\uFEFF") && extname(name) === "" && converted) || ok(bytes);
+
+  const asBytes = "pass --type application/octet-stream to store its bytes";
+  if (isText || contentType !== undefined || textName.test(name))
+    return converted ?? err(`is not UTF-8. Save it as UTF-8, or ${asBytes}`);
+  // Binary data can start like a byte order mark.
+  return converted === undefined || extname(name) === ".json"
+    ? ok(bytes)
+    : err(`may be text in UTF-16. Pass --string to store the text, or ${asBytes}`);
 }
 
 /** Matches a version such as 1.10, which a JSON parser turns into 1.1. */

@@ -1,5 +1,7 @@
 /** Reads the file that a systemd unit names in `EnvironmentFile=`. */
+
 import { readFileSync, statSync } from "node:fs";
+import { utf8Of } from "../../../node/formats/text.ts";
 
 /**
  * This process's environment, overridden by a systemd environment file, because the service never
@@ -11,7 +13,8 @@ export function environmentFrom(path: unknown): NodeJS.ProcessEnv | undefined {
   try {
     // A pipe can be read only once.
     if (typeof path !== "string" || !statSync(path).isFile()) return undefined;
-    text = readFileSync(path, "utf8");
+    // systemd reads only UTF-8.
+    text = utf8Of(readFileSync(path)) ?? "";
   } catch {
     return undefined;
   }

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { hostEnvironment } from "../../../../openapi/client/environment.ts";
 import { readText } from "../../../../src/node/system/files.ts";
 import { resolveConnection, tlsOf } from "../../../../src/tools/cli/cluster/connection.ts";
 import { settingsOf } from "../../../../src/tools/cli/server/settings.ts";
@@ -18,6 +19,7 @@ test("files that Windows PowerShell wrote give the same text as UTF-8", async ()
   const path = saved(Buffer.from(`\uFEFF${secret}\r\n`, "utf16le"));
   expect(await readText(path)).toBe(`${secret}\r\n`);
   expect(tlsOf({ endpoints: [], from: "a test", ca: path }).value).toEqual({ ca: `${secret}\r\n` });
+  expect(hostEnvironment.readFile(path)).toBe(`${secret}\r\n`);
   const env = { XDG_CONFIG_HOME: temporaryDirectory() };
   expect(resolveConnection({ token: `@${path}` }, env).value.token).toBe(secret);
   const settings = settingsOf({ dataDir: temporaryDirectory(), peerSecretFile: path });

@@ -155,12 +155,16 @@ test("put --file converts JSON with comments, and rejects a huge file", async ()
   });
 });
 
-test("put --file converts a text file from UTF-16, but no file that may be binary", async () => {
+test("put --file converts a text file from UTF-16, and asks about a file that may be binary", async () => {
   const bytes = Buffer.from("\uFEFFłódź", "utf16le");
   for (const name of ["city.TXT", "city.bin"]) writeFileSync(join(directory, name), bytes);
   expect((await run("put", "t/city/txt", "--file", "city.TXT")).stderr).toContain("Converted");
   await run("put", "t/city/string", "--file", "city.bin", "--string");
-  await run("put", "t/city/bin", "--file", "city.bin");
+  expect(await run("put", "t/city/bin", "--file", "city.bin")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("may be text in UTF-16"),
+  });
+  await run("put", "t/city/bin", "--file", "city.bin", "--type", "application/octet-stream");
   expect(await stored("t/city/")).toEqual({
     txt: "łódź",
     string: "łódź",

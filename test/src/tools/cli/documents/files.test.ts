@@ -6,6 +6,7 @@ import { environmentOf } from "../../../../../src/tools/cli/documents/environmen
 import { exportText } from "../../../../../src/tools/cli/documents/export-text.ts";
 import { parseTemplate, render } from "../../../../../src/tools/cli/documents/template.ts";
 import {
+  inUtf8,
   typedArgument,
   typedFile,
   verbatimFile,
@@ -339,4 +340,16 @@ test("a file is parsed as JSON for the same content types as in a node", () => {
   expect(valueAs("application/geo+json-seq")).toBe(bytes);
   expect(valueAs("model/gltf+json")).toEqual([1]);
   expect(valueAs("Application/JSON ; charset=utf-8")).toEqual([1]);
+});
+
+const latin1 = Buffer.from("Köln", "latin1");
+test.each([
+  ["-", Buffer.from("\uFEFF8080\r\n"), { value: Buffer.from("8080\r\n") }],
+  ["a.csv", Buffer.from("\uFEFFa,b"), { value: Buffer.from("\uFEFFa,b") }],
+  [".env.production", Buffer.from("\uFEFFA=1", "utf16le"), { value: Buffer.from("A=1") }],
+  ["-", Buffer.from("\uFEFF1", "utf16le"), { error: expect.stringContaining("--string") }],
+  ["a.yaml", latin1, { error: expect.stringContaining("Save it as UTF-8") }],
+  ["a.png", latin1, { value: latin1 }],
+])("case %#: put converts, keeps or rejects the encoding of %s", (name, bytes, result) => {
+  expect(inUtf8(name, bytes, { contentType: undefined, isText: false })).toMatchObject(result);
 });
