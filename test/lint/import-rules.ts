@@ -10,7 +10,7 @@ export type Rule = {
   readonly why: string;
 };
 
-const base = "src/core/base/*";
+const base = "src/core/base/**";
 const project = ["{api,openapi,src,test}/**"];
 const sdk = "openapi/{client,generated,node,openfeature,postgres,redis}/**";
 const consoleBuild = "src/tools/console/{build.ts,references/**}";
@@ -34,13 +34,13 @@ export const rules: readonly Rule[] = [
   },
   { files: [base], allowed: [base], why: "The base imports only itself." },
   {
-    files: ["src/core/bytes/*"],
-    allowed: [base, "src/core/bytes/*", "node:buffer"],
+    files: ["src/core/bytes/**"],
+    allowed: [base, "src/core/bytes/**", "node:buffer"],
     why: "src/core/bytes knows no layout.",
   },
   {
-    files: ["src/core/raft/*"],
-    allowed: [base, "src/core/raft/*"],
+    files: ["src/core/raft/**"],
+    allowed: [base, "src/core/raft/**"],
     why: "Raft imports only itself and the base.",
   },
   {
@@ -107,9 +107,13 @@ export const rules: readonly Rule[] = [
     why: "The console runs in browsers, and calls only the public API.",
   },
   {
-    files: ["src/tools/shared/**", "src/node/formats/*", "src/node/backup/ownership.ts"],
-    among: [...project, "node:*"],
-    allowed: ["src/tools/shared/**", ...forBrowsers, sdk],
+    files: ["src/tools/shared/**", "src/node/formats/**", "src/node/backup/ownership.ts"],
+    allowed: [
+      "src/tools/shared/**",
+      ...forBrowsers,
+      sdk,
+      "{dot-properties,jsonc-parser,smol-toml,yaml}",
+    ],
     why: "This also runs in browsers.",
   },
   {

@@ -21,6 +21,8 @@ const forbidden = [
   ["src/core/base", "src/core/raft/types.ts"],
   ["src/core/bytes", "src/core/machine/types.ts"],
   ["src/core/raft", "node:fs"],
+  ["src/core/raft/inner", "node:crypto"],
+  ["src/tools/shared/doctor", "lmdb"],
   ["src/core/raft", "src/core/machine/command.ts"],
   ["src/core/machine", "src/node/settings/options.ts"],
   ["src/core/machine", "src/core/codec/command-codec.ts"],
@@ -54,7 +56,7 @@ const forbidden = [
 const forms = [
   (path) => `import "${path}";`,
   (path) => `export type { A } from "${path}";`,
-  (path) => `const view = <p>It's late</p>;\nawait import("${path}");`,
+  (path) => `const view = <p>It's {/\`/.source}</p>;\nawait import("${path}");`,
 ];
 const fileOf = (index, form) => `${forbidden[index][0]}/case-${index}-${form}.tsx`;
 let errors = "";

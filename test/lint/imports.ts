@@ -12,16 +12,27 @@ process.chdir(process.argv[2] ?? join(import.meta.dirname, "../.."));
 type Import = { readonly file: string; readonly target: string; readonly names: readonly string[] };
 
 function importsOf(file: string): readonly Import[] {
-  const text = readFileSync(file, "utf8");
-  return ts.preProcessFile(text).importedFiles.map(({ fileName, pos }) => {
-    const before = text.slice(text.lastIndexOf(";", pos) + 1, pos);
-    const list = /(?:import|export)(?: type)? \{([^}]*)\} from $/.exec(before)?.[1] ?? "*";
-    return {
+  const found: Import[] = [];
+  const add = (path: ts.Node | undefined, list?: ts.Node): void => {
+    if (path === undefined || !ts.isStringLiteralLike(path)) return;
+    const isNamed = list !== undefined && (ts.isNamedImports(list) || ts.isNamedExports(list));
+    found.push({
       file,
-      target: fileName.startsWith(".") ? join(dirname(file), fileName) : fileName,
-      names: list.split(",").flatMap((part) => /^\s*(?:type )?(\S+)/.exec(part)?.[1] ?? []),
-    };
-  });
+      target: path.text.startsWith(".") ? join(dirname(file), path.text) : path.text,
+      names: isNamed ? list.elements.map((one) => (one.propertyName ?? one.name).text) : ["*"],
+    });
+  };
+  const visit = (node: ts.Node): void => {
+    if (ts.isImportDeclaration(node)) add(node.moduleSpecifier, node.importClause?.namedBindings);
+    else if (ts.isExportDeclaration(node)) add(node.moduleSpecifier, node.exportClause);
+    else if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument))
+      add(node.argument.literal);
+    else if (ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.ImportKeyword)
+      add(node.arguments[0]);
+    ts.forEachChild(node, visit);
+  };
+  visit(ts.createSourceFile(file, readFileSync(file, "utf8"), ts.ScriptTarget.Latest));
+  return found;
 }
 
 function matches(path: string, globs: readonly string[]): boolean {
@@ -91,7 +102,7 @@ function moduleCycle(imports: readonly Import[]): readonly string[] {
   return [];
 }
 
-const files = globSync("{api,openapi,src}/**/*.{ts,tsx}", {
+const files = globSync("{api,openapi,src}/**/*.{ts,mts,cts,tsx}", {
   exclude: ["**/dist", "**/node_modules", "openapi/generated"],
 }).sort();
 const byFile = files.map((file) => [file, importsOf(file)] as const);
