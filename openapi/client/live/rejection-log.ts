@@ -47,7 +47,7 @@ export class RejectionLog {
 
     lines.add(line);
     const rest = lines.size === linesMax ? ", and lists those that are not logged this minute" : "";
-    const message = `${this.#subject} ${line}. status.rejected has the details${rest}.`;
+    const message = `${this.#subject} ${line}${line.endsWith("?") ? "" : "."} status.rejected has the details${rest}.`;
     callSafely(clock, () => this.#environment.warn?.(message));
     return true;
   }

@@ -25,8 +25,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("the guide's handler", () => {
     onTestFinished(() => rmSync(cwd, { recursive: true }));
     const code = guideBlock("ts")
       .replaceAll(/http:\/\/127\.0\.0\.1:700\d/g, cluster.endpoints[0])
-      .replaceAll(/\b3000\b/g, `${port}`)
-      .replace("waitMs: 5_000", "waitMs: 200");
+      .replaceAll(/\b3000\b/g, `${port}`);
     writeFileSync(join(cwd, "app.mjs"), toJavaScript(code));
     const env = {
       PGHOST: address.host,
