@@ -77,8 +77,8 @@ function replacing(file: string, functions: Readonly<Record<string, string>>): P
 const nothing = "() => undefined";
 
 /**
- * The console only inspects and breaks locks, sends no patches or updates, adds to no counters, and has no hooks,
- * validators or tracing. It calls neither `getText` nor `resolve`, and writes only parsed JSON, text
+ * The console only inspects and breaks locks, sends no patches or updates, adds to no counters, and has no hooks or
+ * validators. It calls neither `getText` nor `resolve`, and writes only parsed JSON, text
  * and bytes, so it needs no check for values that JSON cannot hold.
  */
 const withoutUnusedCalls = [
@@ -93,12 +93,11 @@ const withoutUnusedCalls = [
     createGetText: nothing,
     createResolve: nothing,
   }),
-  replacing("environment.ts", { activeTraceparent: nothing }),
   replacing("config/schema.ts", { checkValue: nothing }),
   replacing("connection/transport.ts", { withHooks: "(call) => call" }),
 ];
 
-/** A browser has `fetch`, and no agents, TLS options or environment variables. */
+/** A browser has `fetch`, and no agents, TLS options, files, environment variables or tracing. */
 const withoutNodeParts = [
   replacing("connection/host-fetch.ts", {
     httpWith: "() => (request) => sendByFetch(undefined, request)",
@@ -106,6 +105,12 @@ const withoutNodeParts = [
     moduleFor: nothing,
     socketAgentFor: nothing,
     avoidBundledAddon: nothing,
+  }),
+  replacing("environment.ts", {
+    activeTraceparent: nothing,
+    hostOwner: nothing,
+    hostVariable: nothing,
+    readHostFile: nothing,
   }),
   replacing("connection/tls.ts", { tlsReaderOf: nothing }),
   replacing("client.ts", { withVariables: "(options) => options" }),
