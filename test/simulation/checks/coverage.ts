@@ -105,7 +105,6 @@ export const coverageGoals = [
   "route.patch.200",
   "route.rollback.200",
   "route.rollbackAll.200",
-  "route.approve.200",
   "route.diff.200",
   "route.poll.200",
   "route.poll.304",

@@ -1,7 +1,9 @@
 import type { Command, Outcome } from "../../../src/core/machine/command.ts";
 import { compactionWorkMax, transactionWritesMax } from "../../../src/core/machine/limits.ts";
+import { valueBytesPerRow } from "../../../src/core/machine/state/draft.ts";
 import { readMeta } from "../../../src/core/machine/state/meta.ts";
 import type { TableReader } from "../../../src/core/machine/state/tables.ts";
+import { valueBytesOf } from "../../../src/core/machine/types.ts";
 import type { Key } from "../../src/core/machine/naive-records.ts";
 import { breachOf, NaiveRetention, protectedBy } from "../../src/core/machine/naive-rules.ts";
 import type { Finding } from "./finding.ts";
@@ -31,6 +33,9 @@ export class PolicyAudit {
   #pause = 0;
   /** The number of changes of each revision. */
   readonly #sizes = new Map<number, number>();
+  /** The bytes of each key's value, and of the values that each revision replaced or deleted. */
+  readonly #valueBytes = new Map<string, number>();
+  readonly #endedBytes = new Map<number, number>();
 
   constructor(tables: TableReader) {
     this.#tables = tables;
@@ -40,7 +45,7 @@ export class PolicyAudit {
     { body, outcome, changes, batches, nowMs }: ReplayedEntry,
     caller: Command["caller"],
   ): void {
-    for (const batch of batches) this.#sizes.set(batch.revision, batch.changes.length);
+    for (const batch of batches) this.#noteSizes(batch);
     if (body !== null && outcome !== undefined) this.#checkOutcome({ body, caller }, outcome);
     for (const change of changes) {
       if (!("key" in change) || !change.key.includes(policyPrefix)) continue;
@@ -51,6 +56,17 @@ export class PolicyAudit {
     }
     if (body !== null && outcome?.ok === true) this.#retention.note(body, nowMs);
     this.#checkFloor(nowMs, outcome);
+  }
+
+  #noteSizes({ revision, changes }: ReplayedEntry["batches"][number]): void {
+    let ended = 0;
+    for (const change of changes) {
+      if (change.kind !== "configPut" && change.kind !== "configDeleted") continue;
+      ended += this.#valueBytes.get(change.key) ?? 0;
+      this.#valueBytes.set(change.key, "record" in change ? valueBytesOf(change.record) : 0);
+    }
+    this.#sizes.set(revision, changes.length);
+    this.#endedBytes.set(revision, ended);
   }
 
   #checkOutcome({ body, caller }: Pick<Command, "body" | "caller">, outcome: Outcome): void {
@@ -80,16 +96,16 @@ export class PolicyAudit {
     const { revision, compactRevision, usedBytes, quotaBytes } = readMeta(this.#tables);
     const retention = this.#retention;
     const isPaused = this.#pause-- > 0;
-    let passedChanges = 0;
+    let work = 0;
     for (let passed = retention.floor + 1; passed <= compactRevision; passed++) {
       const size = this.#sizes.get(passed) ?? 0;
-      passedChanges += size;
+      work += size * workPerChangeMax + (this.#endedBytes.get(passed) ?? 0) / valueBytesPerRow;
       if (size > 2 * transactionWritesMax)
         this.#pause = Math.ceil(size / transactionWritesMax) >> 1;
     }
     retention.slide({ revision, nowMs });
-    // Revisions with many changes use up an entry's share, and the next entries go on.
-    if (isPaused || passedChanges * workPerChangeMax >= compactionWorkMax)
+    // Revisions with many changes or large values use up an entry's share, and the next entries go on.
+    if (isPaused || work >= compactionWorkMax)
       retention.floor = Math.min(retention.floor, compactRevision);
     // When space may be short, more history is compacted. `quota-checks.ts` checks that case.
     const mayBeShort =
