@@ -36,15 +36,20 @@ export function checkCurrentCopies(
 ): readonly Finding[] {
   const findings = copies.flatMap(({ program, prefix, listedAt, rejected, ...state }) => {
     if (state.storeId !== storeId) return [];
-    const hasChangedSince = (name: string) =>
-      facts.some(({ batches }) =>
-        batches.some(
-          ({ revision, changes }) =>
-            revision > listedAt &&
-            revision <= state.revision &&
-            changes.some((change) => "key" in change && change.key === prefix + name),
-        ),
-      );
+    // A value is also rejected when a key that it refers to is deleted.
+    const hasChangedSince = (name: string) => {
+      let keys = [prefix + name];
+      for (const { revision, changes } of facts.flatMap(({ batches }) => batches)) {
+        if (revision > state.revision) break;
+        for (const change of changes) {
+          if (!("key" in change) || !keys.includes(change.key)) continue;
+          if (revision > listedAt) return true;
+          if (change.key === prefix + name)
+            keys = [change.key, ...("record" in change ? referredKeys(change.record.value) : [])];
+        }
+      }
+      return false;
+    };
     const older = rejected.find((name) => !hasChangedSince(name));
     const states = [{ ...state, revision: Math.max(listedAt, state.revision) }];
     const detail =
@@ -111,13 +116,22 @@ function checkCopy(
   return null;
 }
 
+const referencePattern = /{"\$ref":"keyhold:([^"]+)"}/g;
+
+function referredKeys(value: Uint8Array): readonly string[] {
+  return Array.from(
+    new TextDecoder().decode(value).matchAll(referencePattern),
+    ([, key = ""]) => key,
+  );
+}
+
 /** Replaces references to whole keys. A name with a broken one may show any earlier value, or none. */
 function resolve(stored: ReadonlyMap<string, string>, prefix: string) {
   const broken = new Set<string>();
   const resolved = new Map(
     [...stored].map(([name, text]) => [
       name,
-      text.replaceAll(/{"\$ref":"keyhold:([^"]+)"}/g, (reference, key: string) => {
+      text.replaceAll(referencePattern, (reference, key: string) => {
         const target = stored.get(key.slice(prefix.length));
         if (target === undefined) broken.add(name);
         return target ?? reference;

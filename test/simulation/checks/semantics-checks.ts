@@ -207,12 +207,16 @@ export class SemanticsAudit {
 
   #put(
     { key, record }: Extract<Change, { kind: "configPut" }>,
-    { body, nowMs }: ReplayedEntry,
+    { body, outcome, nowMs }: ReplayedEntry,
   ): void {
     const before = this.#keys.get(key);
     this.#keys.set(key, { ...record, sinceMs: nowMs });
     if (record.rollout !== undefined) this.#rolling.add(key);
     if (before?.rollout === undefined || body?.kind === "transaction" || record.rollout?.step === 0)
+      return;
+    // A put ends the rollout.
+    const isPut = body?.kind === "configPut" && body.key === key && outcome?.ok === true;
+    if (isPut && record.rollout === undefined && textOf(record.value) === textOf(body.value))
       return;
     const { value, step, steps } = before.rollout;
     const asked = body?.kind === "rolloutEnd" && body.key === key ? body.outcome : undefined;
