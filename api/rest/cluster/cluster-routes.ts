@@ -5,6 +5,7 @@ import {
   covers,
   type MembershipChange,
   type NodeStatus,
+  tokenNamesSinceVersion,
   toNodeId,
 } from "../../../src/core/service/service.ts";
 import { forwardedCredentials } from "../../auth/authenticate.ts";
@@ -43,7 +44,9 @@ export function bindClusterRoutes(router: Router, context: Context, facts: NodeF
       if (!status.ok) return status;
       const granted = context.service.permissionsOf(caller);
       const showsNames =
-        granted.ok && covers(granted.value, { kind: "identity", verb: "read", prefix: "" });
+        status.value.clusterVersion >= tokenNamesSinceVersion &&
+        granted.ok &&
+        covers(granted.value, { kind: "identity", verb: "read", prefix: "" });
       return json({
         ...clusterShape(status.value, facts),
         ...expiringTokensShape(context.service.expiringTokens(), { showsNames }),

@@ -114,3 +114,5 @@ export const leaseClaimsSinceVersion = 15;
 export const rolloutPlansSinceVersion = 15;
 /** An acquire that was withdrawn before it arrived is not executed. */
 export const withdrawnAcquiresSinceVersion = 15;
+/** A status names expiring tokens. An earlier member would cache the names for other callers. */
+export const tokenNamesSinceVersion = 15;
