@@ -99,8 +99,13 @@ export async function startApi(options: StartOptions = {}): Promise<TestApi> {
     ...(options.hostNames === undefined ? {} : { hostNames: options.hostNames }),
     ...(options.noLeaderAdvice === undefined ? {} : { noLeaderAdvice: options.noLeaderAdvice }),
   });
-  if (options.voters === undefined)
+  if (options.voters === undefined) {
     await until(() => real.node.status().clusterVersion === clusterVersionSupported);
+    // Otherwise the node's own `memberHello` could enter the log in the middle of a test.
+    await until(
+      () => real.node.inside.tables.get("nodes", real.node.status().nodeId) !== undefined,
+    );
+  }
   return {
     api,
     service,
