@@ -1,24 +1,30 @@
-// Records the data of the last release, by running it:
+// Records the data of the release in this checkout, by running it. Run `make build` first.
 //
-//     node test/upgrade/make-fixtures.ts [single | killed | early | upgraded]
+//     node test/upgrade/make-fixtures.ts [single | killed | upgraded]
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { at } from "../../src/core/base/assert.ts";
-import type { TestNode } from "../kit/test-node.ts";
+import { projectRoot } from "../kit/project-root.ts";
+import { keyholdMain as main, type TestNode } from "../kit/test-node.ts";
 import { until } from "../kit/until.ts";
 import { type Fixture, itemsIn, masterKey, nodesOf, send, unpackFixture } from "./fixture.ts";
 import { populateLaterFeatures, populateLocksAndConfig, type Recorded } from "./populate.ts";
 import { saveRecording } from "./recordings.ts";
-import { builtRelease, lastRelease } from "./releases.ts";
 
 const [only] = process.argv.slice(2);
-const { main } = builtRelease();
+const { version } = JSON.parse(readFileSync(join(projectRoot(), "package.json"), "utf8"));
 const hourMs = 3_600_000;
-/** Longer than a node waits before it writes a checkpoint. */
-const checkpointMs = 5_000;
 
 async function record(
   suffix: string,
@@ -32,7 +38,7 @@ async function record(
     const recorded = await run(nodes, root);
     const paths = [...plan.ids, "saved", "backups"].filter((path) => existsSync(join(root, path)));
     const items = paths.flatMap((path) => itemsIn(root, path));
-    saveRecording(`${lastRelease.commit}-${suffix}`, { ...plan, ...recorded, items });
+    saveRecording(`${version}-${suffix}`, { ...plan, ...recorded, items });
   } catch (error) {
     for (const node of nodes) process.stderr.write(node.output);
     throw error;
@@ -131,27 +137,6 @@ async function killed(nodes: readonly TestNode[]): Promise<Recorded> {
   };
 }
 
-/**
- * The third founder is killed before the first election, so it never publishes its version. The
- * others have client commands of cluster version 1 in their checkpoints, and one after them.
- */
-async function early(nodes: readonly TestNode[]): Promise<Recorded> {
-  const [first, second, third] = nodes as [TestNode, TestNode, TestNode];
-  for (const node of nodes) node.start(main, { KEYHOLD_ELECTION_TICKS: "200" });
-  const status = (node: TestNode) => send(node.apiUrl, "GET /v1/cluster").catch(() => undefined);
-  for (const node of nodes)
-    await until("it has formed", 60_000, async () => (await status(node))?.body.storeId);
-  await third.kill();
-  await first.untilReady();
-
-  const { reads, writes } = await populateLocksAndConfig(first.apiUrl);
-  await delay(checkpointMs);
-  const last = await send(first.apiUrl, "POST /v1/locks/last/acquire", { ttlMs: hourMs });
-  if ((await status(first))?.body.clusterVersion !== 1) throw new Error("the version has risen");
-  await Promise.all([first.kill(), second.kill()]);
-  return { reads, writes: { ...writes, last } };
-}
-
 /** A node of 0.1.0 that was upgraded and used. Its log still starts at index 1. */
 async function upgraded(nodes: readonly TestNode[], root: string): Promise<Recorded> {
   const before = unpackFixture("fa7984d-single", root);
@@ -164,6 +149,5 @@ async function upgraded(nodes: readonly TestNode[], root: string): Promise<Recor
 const three = ["n1", "n2", "n3"];
 await record("single", { ids: ["n1"], basePort: 9700 }, single);
 await record("killed", { ids: three, basePort: 9710 }, killed);
-await record("early", { ids: three, basePort: 9720 }, early);
 // The port is that of the fixture from which it starts.
 await record("upgraded", { ids: ["n1"], basePort: 9400 }, upgraded);

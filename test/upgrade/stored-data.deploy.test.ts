@@ -53,9 +53,10 @@ async function start(
 /** Without the fields that depend on the time of the read. */
 function timeless(reply: Reply): Reply {
   return JSON.parse(
-    JSON.stringify(reply, (key, value) =>
-      /remainingMs$|^health(Detail)?$/i.test(key) ? undefined : value,
-    ),
+    JSON.stringify(reply, function (key, value) {
+      const isLockDelay = key === "delayMs" && "holders" in this;
+      return isLockDelay || /remainingMs$|^health(Detail)?$/i.test(key) ? undefined : value;
+    }),
   );
 }
 
@@ -202,7 +203,7 @@ test("values of af68e87 under reserved prefixes stay plain values in a restored 
   }
 });
 
-test.each(["af68e87-single", "040dd8ab-upgraded"])(
+test.each(["af68e87-single", "040dd8ab-upgraded", "2.0.0-upgraded"])(
   "a node that joins the cluster of %s reaches the same state",
   async (name) => {
     const { root, fixture, node, encrypted } = open(name);
@@ -283,7 +284,7 @@ test("keyhold dev continues on the data of af68e87's make run", async () => {
   });
 });
 
-describe.each(["fa7984d", "fbefeb12", "3398e793", "040dd8ab"])("release %s", (release) => {
+describe.each(["fa7984d", "fbefeb12", "3398e793", "040dd8ab", "2.0.0"])("release %s", (release) => {
   test("an encrypted node starts with its data, and again once it has written to it", async () => {
     const { fixture, node, encrypted } = open(`${release}-single`);
     const url = node("n1").apiUrl;
@@ -322,7 +323,7 @@ test("founders of 1.3.0 that stayed at cluster version 1 serve without the third
   expect(await mismatchesAfterPass(nodes)).toEqual([0, 0, 0]);
 });
 
-/** The jobs, change requests, rules and tokens of 1.3.0 still work. */
+/** The jobs, change requests, rules and tokens of the release still work. */
 async function expectLaterFeaturesToWork(node: TestNode, { reads, writes }: Fixture, settings) {
   const post = (path: string, json: object) => send(node.apiUrl, `POST /v1/${path}`, json);
   const startJob = (job: string, tick: number) =>
@@ -346,15 +347,15 @@ async function expectLaterFeaturesToWork(node: TestNode, { reads, writes }: Fixt
   expect([(await read("typed/name")).status, (await read("counted")).status]).toEqual([200, 403]);
 }
 
-describe("the data of 1.3.0", () => {
+describe.each(["040dd8ab", "2.0.0"])("the data of release %s", (release) => {
   test("keeps working in its data directory", async () => {
-    const { fixture, node, encrypted } = open("040dd8ab-single");
+    const { fixture, node, encrypted } = open(`${release}-single`);
     await start([node("n1")], encrypted);
     await expectLaterFeaturesToWork(node("n1"), fixture, encrypted);
   });
 
   async function restore(source: string) {
-    const { root, fixture, node, encrypted } = open("040dd8ab-single");
+    const { root, fixture, node, encrypted } = open(`${release}-single`);
     rmSync(node("n1").dataDir, { recursive: true });
     await start([node("n1")], { ...encrypted, KEYHOLD_RESTORE_FROM: join(root, source) });
     return { fixture, node: node("n1"), encrypted };
