@@ -80,7 +80,7 @@ test-deploy: build ## Test installs, the chart and upgrades (SIZE=full)
 	@$(vitest) --project deploy
 
 # One part at a time, because several measure time or use every core. A failed part does not stop the others.
-test-long: ## Run the five parts below, for well over an hour
+test-long: ## Run the five parts below, for about an hour
 	@$(MAKE) -j1 --keep-going test-shuffled test-load test-power test-mutants test-soak
 
 # Tests multiply the seed, and the product must fit in 32 bits.
