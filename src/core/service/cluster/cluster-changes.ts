@@ -66,6 +66,7 @@ async function retryWhileLearnerLags(
     const result = await attempt();
     const reason = result.kind === "refused" ? result.refusal.kind : undefined;
     if (reason !== "notCaughtUp" && reason !== "instanceUnknown") return result;
+    if (clock.monotonicMs() >= deadlineMs) return result;
 
     if (!driver.isStopped) await nextTick();
     if (driver.isStopped) return { kind: "shuttingDown" };
