@@ -10,6 +10,7 @@ import {
   writesOf,
 } from "../../../src/core/machine/commands/table.ts";
 import type { ConfigVersion } from "../../../src/core/machine/config/entries.ts";
+import { isJob14 } from "../../../src/core/machine/jobs/version-14.ts";
 import {
   compactedPerRejectionMax,
   compactionWorkMax,
@@ -91,6 +92,8 @@ export class QuotaAudit {
   #members: readonly NodeId[];
   #before: MetaRecord;
   #wasRejected = false;
+  /** The jobs whose records still have the form of cluster version 14. */
+  readonly #oldJobs = new Set<string>();
 
   constructor(tables: TableReader, members: readonly NodeId[]) {
     this.#tables = tables;
@@ -107,6 +110,7 @@ export class QuotaAudit {
     const report = (what: string): void => this.#find(`at ${entry.index} ${what}`);
     this.#checkLimit(entry, { command, before, after, report });
     const body = executed && command !== null ? command.body : null;
+    const convertedBytes = this.#convertedBytesOf(body);
     const rejection = outcome === undefined || outcome.ok ? null : outcome.error;
     if (body !== null && rejection?.kind === "quotaExceeded") {
       this.#wasRejected = true;
@@ -141,7 +145,7 @@ export class QuotaAudit {
         report(`${body.kind} took the state to ${after.usedBytes} of ${after.quotaBytes}`);
     } else if (
       growthOf(before, after) >
-      requestShareBytes + auditedBytesOf(body) + controlBytesOf(body)
+      requestShareBytes + auditedBytesOf(body) + controlBytesOf(body) + convertedBytes
     ) {
       report(
         `${body?.kind ?? entry.payload.kind} took what is present from ${liveBytes(before)} to ${liveBytes(after)}`,
@@ -178,6 +182,16 @@ export class QuotaAudit {
     for (const { record } of storedVersions(this.#tables)) values += record.value.byteLength;
     if (usedBytes < values)
       this.#find(`at ${appliedIndex} ${usedBytes} are counted for ${values} of values`);
+  }
+
+  /** A job's first command at cluster version 15 converts its record, which then counts for more. */
+  #convertedBytesOf(body: CommandBody | null): number {
+    if (body === null || !body.kind.startsWith("job") || !("name" in body)) return 0;
+    const job = this.#tables.get("jobs", body.name);
+    if (job === undefined || !isJob14(job))
+      return this.#oldJobs.delete(body.name) ? runGrowthMax : 0;
+    this.#oldJobs.add(body.name);
+    return 0;
   }
 
   #find(detail: string): void {
