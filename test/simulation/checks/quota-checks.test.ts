@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Command, CommandBody, Outcome } from "../../../src/core/machine/command.ts";
+import { emptyJob14 } from "../../../src/core/machine/jobs/version-14.ts";
 import { metaKey } from "../../../src/core/machine/state/keys.ts";
 import { readMeta, writeInitialState } from "../../../src/core/machine/state/meta.ts";
 import type { MetaRecord } from "../../../src/core/machine/state/records.ts";
@@ -112,6 +113,25 @@ describe("the quota checks", () => {
     expect(audit(make.revoke("l1"), done, { usedBytes: 5000 }).join()).toMatch(
       /leaseRevoke took what is present/,
     );
+  });
+
+  test("allow a job to grow only with the command that converts its record", () => {
+    const converted = { runs: [], requests: [] };
+    /** Whether a finish is blamed that grows the state by 3,000 bytes, for each record that it leaves. */
+    const blamed = (...records) => {
+      const tables = newTables();
+      const checks = new QuotaAudit(tables, [n1]);
+      const command = { request: null, caller: null, body: { kind: "jobFinish", name: "j" } };
+      return records.map((record, index) => {
+        if (record === undefined) tables.delete("jobs", "j");
+        else tables.put("jobs", "j", record);
+        tables.put("meta", metaKey, { ...readMeta(tables), usedBytes: 3_000 * (index + 1) });
+        checks.applied(entry, { command, outcome: done, executed: true, puts: 0 });
+        return checks.findings.splice(0).length > 0;
+      });
+    };
+    expect(blamed(emptyJob14, converted, converted)).toEqual([true, false, true]);
+    expect(blamed(emptyJob14, undefined, converted)).toEqual([true, true, true]);
   });
 
   test("detect a byte count that differs from the rows", () => {

@@ -188,8 +188,9 @@ export class QuotaAudit {
   #convertedBytesOf(body: CommandBody | null): number {
     if (body === null || !body.kind.startsWith("job") || !("name" in body)) return 0;
     const job = this.#tables.get("jobs", body.name);
-    if (job === undefined || !isJob14(job))
-      return this.#oldJobs.delete(body.name) ? runGrowthMax : 0;
+    const wasOld = this.#oldJobs.delete(body.name);
+    if (job === undefined) return 0;
+    if (!isJob14(job)) return wasOld ? runGrowthMax : 0;
     this.#oldJobs.add(body.name);
     return 0;
   }
