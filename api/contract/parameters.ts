@@ -161,8 +161,7 @@ function splitQuery(
 
 /**
  * Proxies normalize paths but not query strings, so a client may send a key or a lock name in the
- * query string, with `-` in its place in the path. Errors name the path parameter, because the SDK
- * of 1.3.0 takes an error about the query parameter for the sign of an older node.
+ * query string, with `-` in its place in the path. Errors name the path parameter either way.
  */
 function withNameFromQuery(
   pathTexts: Texts,

@@ -5,7 +5,7 @@ import { pathToFileURL } from "node:url";
 import { projectRoot } from "../kit/project-root.ts";
 
 /** The one release whose programs must keep working, and whose nodes can run beside this one's. */
-export const lastRelease = { version: "1.3.0", commit: "040dd8ab", clusterVersion: 14 };
+export const lastRelease = { version: "2.0.0", commit: "dac53eb9", clusterVersion: 15 };
 
 /**
  * A built checkout of a commit, with its CLI and its SDK. It is built from the Git history on first

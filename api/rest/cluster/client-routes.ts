@@ -228,7 +228,7 @@ async function listMember(
   if (!page.ok || page.value.node !== node || page.value.storeId !== storeId) return unreachable;
   const cursor = decodeCursor("listClients", page.value.cursor ?? undefined);
   if (!cursor.ok) return unreachable;
-  const rows = [...page.value.items, ...(page.value.departed ?? [])];
+  const rows = [...page.value.items, ...page.value.departed];
   const items = rows.flatMap((row) => listing.viewer.narrow(row));
   return ok({ items, end: cursor.value?.after ?? null });
 }

@@ -157,8 +157,8 @@ export function markIndex(location: Location, name: string, logIndex: number): P
 }
 
 /**
- * Removes the index marks of a store's deleted backups. It is a step of its own, because a leader of
- * 1.3.0 deletes backups without knowing these marks.
+ * Removes the index marks of a store's deleted backups. It is a step of its own, so that it also
+ * finds the marks of backups that an operator or an interrupted clean-up has deleted.
  */
 export async function removeSpareIndexMarks(location: Location, storeId: string): Promise<void> {
   const { names } = await readCatalog(location);

@@ -15,8 +15,7 @@ type Options = {
   readonly query?: Readonly<Record<string, string>>;
   readonly auth: object;
   readonly extraHeaders: Readonly<Record<string, string>>;
-  /** 1.3.0 names its transport, and later releases pass a class. */
-  readonly transports: readonly [string | typeof NodeWebSocket];
+  readonly transports: readonly [typeof NodeWebSocket];
 };
 
 /** What a light socket passes through the SDK's transport, which adds `finishRequest`. */
@@ -93,8 +92,7 @@ class LightSocket {
     this.#connection = url.protocol === "https:" ? tls.connect(to) : net.connect(to);
     const request = { socket: this.#connection, once: () => undefined, end: () => undefined };
     const [transport] = transports;
-    if (typeof transport === "string") Object.assign(this.#ws, { _req: request });
-    else transport.prototype.createSocket(url.href, undefined, { ws: this.#ws, request });
+    transport.prototype.createSocket(url.href, undefined, { ws: this.#ws, request });
     this.#connection.setNoDelay();
     this.#connection.on("error", (error) => this.#end(error.message));
     this.#connection.on("close", () => this.#end("socket hang up"));

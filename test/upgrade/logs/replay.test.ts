@@ -13,7 +13,11 @@ import { MemoryTables, writeAll } from "../../contracts/memory-tables.ts";
 import { readRecording } from "../recordings.ts";
 import { hashOf, initialState, outcomeText, type RecordedLog } from "./recorded-log.ts";
 
-const logs: readonly RecordedLog[] = ["040dd8ab-logs", "version-15-logs"].flatMap(readRecording);
+const logs: readonly RecordedLog[] = [
+  "040dd8ab-logs",
+  "version-15-logs",
+  "version-16-logs",
+].flatMap(readRecording);
 const versions = [...new Set(logs.map(({ clusterVersion }) => clusterVersion))];
 
 test("every cluster version is recorded", () => {

@@ -65,7 +65,7 @@ const grantsField = field.list(grantField, 0, grantsPerRoleMax);
 const rolesField = field.list(identityName, 0, rolesPerPrincipalMax);
 
 function taggedExpected<Items>(codec: field.Codec<Items>) {
-  return { tag: 1, sinceVersion: identityComparisonSinceVersion, codec: field.nullable(codec) };
+  return { tag: 1, codec: field.nullable(codec) };
 }
 
 export const identityCommands = {

@@ -45,7 +45,6 @@ import {
 } from "../limits.ts";
 import type { Draft } from "../state/draft.ts";
 import { holdGrowth, runGrowthMax } from "../state/usage.ts";
-import { jobRequestsSinceVersion } from "../versions.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
 import { endGrace, finishedRun, releaseLock, takeLock } from "./job-holds.ts";
@@ -96,7 +95,6 @@ export const jobCommands = {
     taggedFields: field.taggedFields({
       retry: {
         tag: 1,
-        sinceVersion: jobRequestsSinceVersion,
         codec: field.record<RetryTerms>({
           attempts: field.integer(2, jobAttemptsMax),
           delayMs: field.integer(0, jobRetryDelayMsMax),
@@ -105,7 +103,6 @@ export const jobCommands = {
       },
       graceMs: {
         tag: 2,
-        sinceVersion: jobRequestsSinceVersion,
         codec: field.integer(0, jobGraceMsMax),
       },
     }),

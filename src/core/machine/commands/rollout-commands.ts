@@ -68,7 +68,6 @@ export const rolloutCommands = {
   },
   rolloutRaise: {
     tag: 44,
-    sinceVersion: 15,
     fields: field.fields({
       key: field.name,
       precondition: field.precondition,

@@ -100,7 +100,7 @@ export const transaction: CommandDefinition<"transaction"> = {
     override: taggedOverride,
     rollback: taggedRollback,
   }),
-  // Stored fingerprints, and those of 1.3.0, do not cover `rollback`.
+  // Stored fingerprints do not cover `rollback`.
   fingerprinted: ({ rollback, ...body }) => rollback && body,
   // Both branches count, so that the branch that is taken does not depend on the caller.
   permissions: (body) => [

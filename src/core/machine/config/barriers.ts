@@ -47,7 +47,7 @@ export function departureFrom(
 
 /**
  * Says what a version of the counter has counted, unless that is nothing or rounds of `parties`. A
- * node of an earlier release does not record the number.
+ * version that was stored before 2.0.0 lacks the number.
  */
 export function foreignCountIn(record: ConfigRecord, parties: number): string | undefined {
   if ((countOf(record) ?? 0) <= 0) return undefined;

@@ -19,7 +19,7 @@ function usePolicies() {
 
 /** Those of `keys` that need approval, each with a sentence that names its policy. */
 function useProtected(keys: readonly string[]) {
-  const { protectedPrefixes = [] } = usePolicies();
+  const { protectedPrefixes } = usePolicies();
   return keys.flatMap((key) => {
     const found = protectedPrefixes.find((prefix) => governs("approval", prefix, key));
     return found === undefined ? [] : { key, text: `${changesUnder(found)} need approval.` };

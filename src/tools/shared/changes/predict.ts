@@ -262,7 +262,7 @@ async function valueErrors(
         continue;
       }
       const { error } = checked;
-      const found = error.code === "schema_violation" ? (error.violations ?? []) : [];
+      const found = error.code === "schema_violation" ? error.violations : [];
       // The node has used its stored schemas and values, which the file may have replaced by then.
       const lasting = found.filter(
         (one) => !isWrittenBy(one.key === key ? schemaRoot + one.prefix : one.key, key),

@@ -41,7 +41,7 @@ export async function listClients(
     if (!page.ok) return page;
     position = { storeId: page.value.storeId, revision: page.value.revision };
     items.push(...page.value.items);
-    departed.push(...(page.value.departed ?? []));
+    departed.push(...page.value.departed);
     for (const member of page.value.missing) missing.set(member.node, member);
   }
   return ok({
