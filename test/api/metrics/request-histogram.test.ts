@@ -1,9 +1,9 @@
-import { Histogram, Registry } from "prom-client";
+import { Histogram, Registry } from "@prometheus-io/client";
 import { expect, test } from "vitest";
 import { metricSpecs } from "../../../api/metrics/definitions.ts";
 import { createMetrics } from "../../../api/metrics/registry.ts";
 
-test("the request histogram renders the same text as prom-client's Histogram", async () => {
+test("the request histogram renders the same text as the library's Histogram", async () => {
   const name = "keyhold_http_request_duration_seconds";
   const status = new Proxy(
     { members: [], snapshotsSending: [] },

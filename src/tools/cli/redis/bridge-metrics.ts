@@ -1,5 +1,5 @@
 import { createServer, type Server } from "node:http";
-import { Gauge, Registry } from "prom-client";
+import { Gauge, Registry } from "@prometheus-io/client";
 import type { BridgeCounts } from "./bridge.ts";
 
 /**

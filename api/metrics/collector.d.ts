@@ -1,0 +1,4 @@
+declare module "@prometheus-io/client/lib/metrics/*.js" {
+  const collect: (registry: import("@prometheus-io/client").Registry) => void;
+  export = collect;
+}
