@@ -20,6 +20,16 @@ type Context = RouteContext & Pick<Shutdown, "closing">;
  */
 const fastSocketsMax = 64;
 
+const webSocketVersion = "13";
+
+/** The header tells a client with which version to try again (RFC 6455, section 4.2.2). */
+const notWebSocket: Problem = {
+  ...invalidRequest(
+    `This path accepts only WebSocket connections (RFC 6455, version ${webSocketVersion}).`,
+  ),
+  headers: ["Sec-WebSocket-Version", webSocketVersion],
+};
+
 export type UpgradeOptions = {
   readonly context: Context;
   readonly gateway: WatchGateway;
@@ -67,10 +77,9 @@ function checkHandshake(
   const { headers } = request;
   const isWebsocket =
     request.method === "GET" &&
-    headers["sec-websocket-version"] === "13" &&
+    headers["sec-websocket-version"] === webSocketVersion &&
     /^[+/0-9A-Za-z]{22}==$/.test(headers["sec-websocket-key"] ?? "");
-  if (!isWebsocket)
-    return invalidRequest("This path accepts only WebSocket connections (RFC 6455, version 13).");
+  if (!isWebsocket) return notWebSocket;
   // While a body is due, Node.js passes a wrapper, but the limits work on the request's own socket.
   if (socket !== request.socket) return invalidRequest("A WebSocket handshake must have no body.");
   // Repeated parameters are ambiguous.

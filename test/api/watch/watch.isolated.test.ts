@@ -79,6 +79,11 @@ describe("a connection", () => {
       expect(answer).not.toMatch(/text\/html/i);
     }
   });
+
+  test.each(["8", "25", ""])("with WebSocket version %j is offered version 13", async (version) => {
+    const answer = await upgrade(watched.api, `Sec-WebSocket-Version: ${version}\r\n`);
+    expect(answer).toMatch(/^HTTP\/1\.1 400 .*\r\nSec-WebSocket-Version: 13\r\n/is);
+  });
 });
 
 describe("a watch", () => {
