@@ -152,7 +152,7 @@ export function keyValue({ key, record }: ConfigEntry, { keysOnly = false } = {}
     ...(keysOnly
       ? {}
       : {
-          value: Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString("base64"),
+          value: value.toBase64(),
         }),
     lease: numberOf(leaseId),
   };

@@ -141,9 +141,10 @@ export const publicSdk = ["openapi/{client/index,redis/fenced-redis,generated/*}
  */
 export const sdkInternals: Readonly<Record<string, readonly string[]>> = {
   // Rules on which a program and a tool must agree, so that both see the same config.
+  "base/base64.ts": ["decodeBase64", "encodeBase64"],
   "config/references.ts": ["isPlainObject", "resolveReferences", "withMovedReferences"],
   "config/separator.ts": ["endsWithSeparator"],
-  "config/value.ts": ["deletionType", "encodeBase64", "isJson", "isSameValue"],
+  "config/value.ts": ["deletionType", "isJson", "isSameValue"],
   "connection/names.ts": ["isSafeInPath"],
   "live/layers.ts": [
     ...["Layered", "Layers", "Named", "describeConflict", "isMap"],

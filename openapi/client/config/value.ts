@@ -1,4 +1,5 @@
 import type * as wire from "../../generated/types.ts";
+import { decodeBase64 } from "../base/base64.ts";
 import { refuseLoss } from "./json-loss.ts";
 
 /**
@@ -79,28 +80,6 @@ export function decodeEntry(entry: wire.ConfigEntry): ConfigEntry {
 
 export function decodeItem(item: wire.ConfigItem): ConfigItem {
   return decodeEntry(item as wire.ConfigEntry);
-}
-
-export function decodeBase64(text: string): Uint8Array {
-  // atob exists in Node.js and in browsers; Buffer only in Node.js.
-  const binary = atob(text);
-  const bytes = new Uint8Array(binary.length);
-  for (let i = 0; i < bytes.length; i++) bytes[i] = binary.charCodeAt(i);
-  return bytes;
-}
-
-const partLength = 8192;
-
-export function encodeBase64(bytes: Uint8Array): string {
-  let binary = "";
-  // In chunks, because the number of arguments is limited. Spreading them is five times slower than
-  // `apply`.
-  for (let start = 0; start < bytes.length; start += partLength)
-    binary += String.fromCharCode.apply(
-      null,
-      bytes.subarray(start, start + partLength) as unknown as number[],
-    );
-  return btoa(binary);
 }
 
 /** Compares two decoded values: JSON, text or bytes. */

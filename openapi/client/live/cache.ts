@@ -1,9 +1,10 @@
 /** Saves the last valid values of a live config, so that a program can start without the cluster. */
 
+import { decodeBase64, encodeBase64 } from "../base/base64.ts";
 import { pause } from "../base/signals.ts";
 import { waitAtMost } from "../base/time-limit.ts";
 import { referencesIn } from "../config/references.ts";
-import { decodeBase64, encodeBase64, type JsonForm } from "../config/value.ts";
+import type { JsonForm } from "../config/value.ts";
 import { findUnreadable, parseWithValues, wireJsonOf } from "../connection/json.ts";
 import type { Clock } from "../environment.ts";
 import type { KeyChanges } from "./values.ts";

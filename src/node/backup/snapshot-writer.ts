@@ -89,8 +89,7 @@ function readableLines(tables: TableReader, { table, key, record }: Row): readon
 }
 
 function encoded({ table, record }: Row): string {
-  const bytes = encodeRow(table, record);
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
+  return encodeRow(table, record).toBase64();
 }
 
 export type Row = {

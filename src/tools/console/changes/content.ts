@@ -1,4 +1,5 @@
-import { encodeBase64, isJson, isSameValue } from "../../../../openapi/client/config/value.ts";
+import { encodeBase64 } from "../../../../openapi/client/base/base64.ts";
+import { isJson, isSameValue } from "../../../../openapi/client/config/value.ts";
 import type { ConfigItem } from "../../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../../core/base/exact-json.ts";
 import { textInBytes } from "../../../node/formats/text.ts";

@@ -1,3 +1,4 @@
+import { encodeBase64 } from "../../../../openapi/client/base/base64.ts";
 import { exactJson } from "../../../core/base/exact-json.ts";
 import { nestsBeyond } from "../../../core/base/nesting.ts";
 import { depthMax, fileBytesMax } from "../../../node/formats/reading.ts";
@@ -33,7 +34,7 @@ export function revisionedExport(
     .map(({ key, contentType, value }) => [
       key,
       value instanceof Uint8Array
-        ? { contentType, base64: base64Of(value) }
+        ? { contentType, base64: encodeBase64(value) }
         : { contentType, value },
     ]);
   const body = {
@@ -70,9 +71,4 @@ export function importWarnings(
 /** An export has two levels around a value under `config`, and three under `other`. */
 export function isTooDeepForFile({ value, contentType }: Item): boolean {
   return nestsBeyond(value, depthMax - (contentType === "application/json" ? 2 : 3));
-}
-
-/** Does not use Buffer, because the web console exports too. */
-function base64Of(bytes: Uint8Array): string {
-  return btoa(new TextDecoder("utf-16le").decode(Uint16Array.from(bytes)));
 }

@@ -1,6 +1,7 @@
 // Extracts the keys from a Kubernetes ConfigMap, the output of `consul kv export`, and the output
 // of `etcdctl get -w json`. Each reader returns undefined for a document of another shape, and
 // throws FormatError for a damaged one.
+import { decodeBase64 } from "../../../../openapi/client/base/base64.ts";
 import { jsonAsWritten } from "../../../core/base/exact-json.ts";
 import { type Fields, FormatError, isFields, type Warn } from "../../../node/formats/reading.ts";
 import { utf8Of } from "../../../node/formats/text.ts";
@@ -96,7 +97,7 @@ function storedValueOf(bytes: Uint8Array): unknown {
 /** Decodes base64. Throws FormatError, which names `subject`. */
 export function bytesOfBase64(text: unknown, subject: string): Uint8Array {
   try {
-    if (typeof text === "string") return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
+    if (typeof text === "string") return decodeBase64(text);
   } catch {
     // Reported below.
   }
