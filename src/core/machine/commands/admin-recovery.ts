@@ -14,6 +14,7 @@ import { membersKey } from "../state/keys.ts";
 import type { CommandDefinition } from "./definition.ts";
 import * as field from "./fields.ts";
 import { dropTokens } from "./identity-commands.ts";
+import { movesNothing } from "./moved-bytes.ts";
 
 export const identityRecover: CommandDefinition<"identityRecover"> = {
   tag: 20,
@@ -26,6 +27,7 @@ export const identityRecover: CommandDefinition<"identityRecover"> = {
   permissions: () => all("identity", "manage"),
   audited: true,
   sender: "member",
+  movedBytes: movesNothing,
   apply: approve,
 };
 

@@ -40,6 +40,7 @@ import { changeRequestRecordsSinceVersion } from "../versions.ts";
 import { currentVersion, meetsPrecondition } from "./config-commands.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
+import { bytesAtKeys } from "./moved-bytes.ts";
 import { planField, startedRollout, versionAfterHealthCheck } from "./rollout-commands.ts";
 import { type Change, commitChanges } from "./transaction.ts";
 
@@ -66,6 +67,8 @@ const taggedSeen = {
     transactionWritesMax,
   ),
 };
+
+const staged = ({ key }: { readonly key: string }) => ({ key: stagedRoot + key });
 
 export const changeRequestCommands = {
   reviewPropose: {
@@ -112,6 +115,14 @@ export const changeRequestCommands = {
         value: contentType === deletionType ? null : value,
       })),
     ],
+    movedBytes: ({ changes, amends }, tables, bytesMax) => {
+      const keys = new Set([...changes.map(({ key }) => key), ...(amends?.keys ?? [])]);
+      return bytesAtKeys(
+        [...keys].map((key) => staged({ key })),
+        tables,
+        bytesMax,
+      );
+    },
     apply: propose,
   },
   reviewDecide: {
@@ -135,6 +146,12 @@ export const changeRequestCommands = {
       ),
     size: ({ changes }) => sizeOf(changes),
     writes: ({ state, changes }) => [state === "approved" ? changes : []],
+    movedBytes: ({ changes, state }, tables, bytesMax) =>
+      bytesAtKeys(
+        [...changes.map(staged), ...(state === "approved" ? changes : [])],
+        tables,
+        bytesMax,
+      ),
     apply: decide,
   },
 } satisfies Partial<Definitions>;

@@ -38,6 +38,7 @@ import type { ConfigRecord, LeaseId } from "../types.ts";
 import { changeRequestRecordsSinceVersion, overridesSinceVersion } from "../versions.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
+import { movesKey } from "./moved-bytes.ts";
 
 export const taggedGuard = { tag: 1, codec: field.guard };
 
@@ -59,6 +60,7 @@ export const configCommands = {
     size: ({ value }) => itemBytes + value.byteLength,
     writes: (body) => [[body]],
     batchable: true,
+    movedBytes: movesKey,
     apply: configPut,
   },
   configDelete: {
@@ -69,6 +71,7 @@ export const configCommands = {
     permissions: ({ key, guard }) => guarded(one("config", "delete", key), guard),
     deletedKey: ({ key }) => key,
     batchable: true,
+    movedBytes: movesKey,
     apply: configDelete,
   },
   configAdd: {
@@ -92,6 +95,7 @@ export const configCommands = {
       value: (old) => afterAddition(old, body),
     }),
     batchable: true,
+    movedBytes: movesKey,
     apply: configAdd,
   },
 } satisfies Partial<Definitions>;

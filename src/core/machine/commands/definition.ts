@@ -3,6 +3,7 @@ import type { Permission } from "../caller.ts";
 import type { BodyOf, CommandKind, OutcomeOf } from "../command.ts";
 import type { KeyWrite } from "../rule-keys.ts";
 import type { Draft, ValidatedDraft } from "../state/draft.ts";
+import type { TableReader } from "../state/tables.ts";
 import type { Fields, OptionalFields, OptionalName, TaggedFields } from "./fields.ts";
 
 /**
@@ -75,6 +76,12 @@ export type Properties<Kind extends CommandKind, Body = BodyOf<Kind>> = {
    * `itemBytes`.
    */
   readonly size?: (body: Body) => number;
+  /**
+   * Estimates the bytes of the values that it deletes or replaces, also by ending a lease. Every node
+   * copies them to history, so a short command can cost as much as a large put. It stops reading at
+   * `bytesMax`. `moved-bytes.ts` has the usual cases.
+   */
+  readonly movedBytes: (body: Body, tables: TableReader, bytesMax: number) => number;
   /**
    * It may share a log entry with other commands. It must do little work, and must not use the log
    * index as its identity.

@@ -10,6 +10,7 @@ import type { Draft } from "../state/draft.ts";
 import { compactionAuditSinceVersion } from "../versions.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
+import { movesNothing } from "./moved-bytes.ts";
 
 export const historyCommands = {
   configPurge: {
@@ -24,6 +25,7 @@ export const historyCommands = {
     }),
     permissions: ({ key }) => purgePermissions(key),
     audited: true,
+    movedBytes: movesNothing,
     apply: purge,
   },
   historyCompact: {
@@ -31,6 +33,7 @@ export const historyCommands = {
     fields: field.fields({ revision: field.revision }),
     permissions: () => all("cluster", "manage"),
     audited: true,
+    movedBytes: movesNothing,
     apply: historyCompact,
   },
   historyPin: {
@@ -38,6 +41,7 @@ export const historyCommands = {
     fields: field.fields({ revision: field.revision, member: field.nodeId }),
     permissions: () => all("cluster", "manage"),
     sender: "member",
+    movedBytes: movesNothing,
     apply: historyPin,
   },
 } satisfies Partial<Definitions>;

@@ -29,6 +29,7 @@ import { rowBytes, textBytes } from "../state/usage.ts";
 import { identityComparisonSinceVersion } from "../versions.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
+import { movesNothing } from "./moved-bytes.ts";
 
 const kindField = field.oneOf(resourceKinds, "kind");
 const verbsField = field.list(field.oneOf(verbs), 1, verbs.length);
@@ -59,6 +60,7 @@ const grantField = field.refined<Grant>(
 const common = {
   permissions: () => all("identity", "manage"),
   audited: true,
+  movedBytes: movesNothing,
 } as const;
 const { identityName } = field;
 const grantsField = field.list(grantField, 0, grantsPerRoleMax);

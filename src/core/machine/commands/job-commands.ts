@@ -61,6 +61,7 @@ import {
 } from "./job-rows.ts";
 import { jobFinish14, jobStart14 } from "./job-version-14.ts";
 import { mayAcquire } from "./lock-commands.ts";
+import { movesHold, movesNothing } from "./moved-bytes.ts";
 
 type Start = BodyOf<"jobStart">;
 
@@ -77,6 +78,7 @@ export const jobCommands = {
     permissions: mayAcquire,
     batchable: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: jobPut,
   },
   jobStart: {
@@ -109,6 +111,7 @@ export const jobCommands = {
     permissions: mayAcquire,
     batchable: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: (draft: Draft, command: Start) =>
       (isVersion14(draft) ? jobStart14 : jobStart)(draft, command),
   },
@@ -123,6 +126,7 @@ export const jobCommands = {
     permissions: mayAcquire,
     batchable: true,
     job: ({ name }) => name,
+    movedBytes: movesHold,
     apply: ofExistingJob(jobFinish, jobFinish14),
   },
 } satisfies Partial<Definitions>;

@@ -39,6 +39,7 @@ import {
   wakeSchedulers14,
 } from "./job-version-14.ts";
 import { mayBreak } from "./lock-commands.ts";
+import { movesHold, movesNothing } from "./moved-bytes.ts";
 
 const reasonField = field.textOrNull(1, commentBytesMax);
 const controlFields = { name: field.name, reason: reasonField, by: field.label };
@@ -50,6 +51,7 @@ export const jobControls = {
     permissions: mayBreak,
     audited: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: ofExistingJob(jobRetry, jobRetry14),
   },
   jobDelete: {
@@ -58,6 +60,7 @@ export const jobControls = {
     permissions: mayBreak,
     audited: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: ofExistingJob(jobDelete),
   },
   jobPause: {
@@ -66,6 +69,7 @@ export const jobControls = {
     permissions: mayBreak,
     audited: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: ofExistingJob(jobPause),
   },
   jobResume: {
@@ -74,6 +78,7 @@ export const jobControls = {
     permissions: mayBreak,
     audited: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: ofExistingJob(jobResume),
   },
   jobTrigger: {
@@ -82,6 +87,7 @@ export const jobControls = {
     permissions: mayBreak,
     audited: true,
     job: ({ name }) => name,
+    movedBytes: movesNothing,
     apply: ofExistingJob(jobTrigger, jobTrigger14),
   },
   jobCancel: {
@@ -90,6 +96,7 @@ export const jobControls = {
     permissions: mayBreak,
     audited: true,
     job: ({ name }) => name,
+    movedBytes: movesHold,
     apply: ofExistingJob(jobCancel, jobCancel14),
   },
 } satisfies Partial<Definitions>;

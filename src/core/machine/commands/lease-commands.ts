@@ -16,6 +16,7 @@ import { holdGrowth } from "../state/usage.ts";
 import type { LeaseId } from "../types.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
+import { bytesOnLease, movesNothing } from "./moved-bytes.ts";
 
 export const leaseCommands = {
   leaseGrant: {
@@ -23,6 +24,7 @@ export const leaseCommands = {
     fields: field.fields({ ttlMs: field.ttlMs, owner: field.label }),
     permissions: () => all("lease", "write"),
     batchable: true,
+    movedBytes: movesNothing,
     apply: leaseGrant,
   },
   leaseRevoke: {
@@ -31,6 +33,7 @@ export const leaseCommands = {
     permissions: () => [],
     audited: true,
     batchable: true,
+    movedBytes: ({ leaseId }, tables, bytesMax) => bytesOnLease(leaseId, tables, bytesMax),
     apply: leaseRevoke,
   },
   leaseRenew: {
@@ -38,6 +41,7 @@ export const leaseCommands = {
     fields: field.fields({ leaseIds: field.list(field.leaseId, 0, renewalsMax) }),
     permissions: () => [],
     size: ({ leaseIds }) => itemBytes + 64 * leaseIds.length,
+    movedBytes: movesNothing,
     apply: leaseRenew,
   },
 } satisfies Partial<Definitions>;

@@ -37,6 +37,7 @@ import {
 } from "../versions.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
+import { bytesOnLease, movesHold, movesNothing } from "./moved-bytes.ts";
 
 type Acquire = BodyOf<"lockAcquire">;
 
@@ -95,6 +96,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
       others === undefined ? mayAcquire({ name }) : mayAcquireAll({ names: [name, ...others] }),
     size: ({ others = [] }) => itemBytes * (1 + others.length),
     batchable: true,
+    movedBytes: movesNothing,
     apply: lockAcquire,
   },
   lockAcquireAll: {
@@ -110,6 +112,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     }),
     permissions: mayAcquireAll,
     size: ({ names }) => itemBytes * names.length,
+    movedBytes: movesNothing,
     apply: lockAcquireAll,
   },
   lockProclaim: {
@@ -121,6 +124,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
       owner: field.label,
     }),
     permissions: mayAcquire,
+    movedBytes: movesNothing,
     apply: lockProclaim,
   },
   // Releases and cancellations carry no origin: they are frequent, and the audit log rarely records
@@ -130,6 +134,7 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     fields: field.fields({ name: field.name, leaseId: field.leaseId, fence: field.integer() }),
     permissions: mayAcquire,
     batchable: true,
+    movedBytes: movesHold,
     apply: lockRelease,
   },
   lockCancel: {
@@ -137,6 +142,10 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     fields: field.fields({ name: field.name, ticket: field.integer() }),
     permissions: mayAcquire,
     batchable: true,
+    movedBytes: ({ name, ticket }, tables, bytesMax) => {
+      const record = findWaiter(tables, name, ticket)?.record;
+      return record?.ownsLease ? bytesOnLease(record.leaseId, tables, bytesMax) : 0;
+    },
     apply: lockCancel,
   },
   lockBreak: {
@@ -148,12 +157,14 @@ export const lockCommands: Definitions<Extract<CommandKind, `lock${string}`>> = 
     }),
     permissions: mayBreak,
     audited: true,
+    movedBytes: movesHold,
     apply: lockBreak,
   },
   lockAsk: {
     tag: 22,
     fields: field.fields({ name: field.name, by: field.label, reason: field.comment }),
     permissions: mayBreak,
+    movedBytes: movesNothing,
     apply: lockAsk,
   },
 };

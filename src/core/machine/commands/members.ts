@@ -14,6 +14,7 @@ import { beforeHello } from "../state/meta.ts";
 import { masterKeyIdsSinceVersion, memberUpdateSinceVersion } from "../versions.ts";
 import type { Definitions } from "./definition.ts";
 import * as field from "./fields.ts";
+import { movesNothing } from "./moved-bytes.ts";
 
 /** A member publishes only the first keys of a longer key file. */
 export const masterKeyIdsMax = 16;
@@ -40,6 +41,7 @@ export const memberCommands = {
     }),
     permissions: () => all("cluster", "manage"),
     sender: "id",
+    movedBytes: movesNothing,
     apply: memberHello,
   },
   membershipAsk: {
@@ -48,6 +50,7 @@ export const memberCommands = {
     fields: field.fields({ ids: field.list(field.nodeId, 1, 2) }),
     permissions: () => all("cluster", "manage"),
     audited: true,
+    movedBytes: movesNothing,
     apply: membershipAsk,
   },
 } satisfies Partial<Definitions>;

@@ -51,8 +51,24 @@ export const configDeleteRange: CommandDefinition<"configDeleteRange"> = {
   permissions: rangeDeletePermissions,
   deletedPrefix: ({ prefix }) => prefix,
   fingerprinted: (body) => (body.inParts && body.below ? { ...body, below: "" } : undefined),
+  movedBytes: bytesInRange,
   apply: deleteRange,
 };
+
+function bytesInRange(range: RangeDelete, tables: TableReader, bytesMax: number): number {
+  const { prefix, from, below } = range;
+  const start = compareKeys(from, prefix) > 0 ? from : prefix;
+  if (below !== null && compareKeys(start, below) >= 0) return 0;
+
+  let keysLeft = range.inParts ? rangeDeletePartKeysMax : rangeDeleteKeysMax;
+  let bytes = 0;
+  for (const [key, record] of scanCached(tables, start, below ?? prefixEnd(prefix))) {
+    if (!key.startsWith(prefix)) break;
+    bytes += valueBytesOf(record);
+    if (bytes >= bytesMax || --keysLeft === 0) break;
+  }
+  return bytes;
+}
 
 type Deletion = { readonly key: string; readonly previous: ConfigRecord };
 

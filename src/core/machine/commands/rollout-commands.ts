@@ -35,6 +35,7 @@ import {
 } from "./config-commands.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
+import { movesKey } from "./moved-bytes.ts";
 
 const stepField = field.record<RolloutStep>({
   percent: field.integer(0, 100),
@@ -64,6 +65,7 @@ export const rolloutCommands = {
     ],
     size: ({ plan }) => itemBytes + plan.value.byteLength,
     writes: ({ key, plan }) => [[{ key, value: plan.value }]],
+    movedBytes: movesKey,
     apply: rolloutStart,
   },
   rolloutRaise: {
@@ -76,6 +78,7 @@ export const rolloutCommands = {
     }),
     taggedFields: field.taggedFields({ override: taggedOverride }),
     permissions: ({ key }) => one("config", "write", key),
+    movedBytes: movesKey,
     apply: rolloutRaise,
   },
   rolloutEnd: {
@@ -87,6 +90,7 @@ export const rolloutCommands = {
     }),
     taggedFields: field.taggedFields({ override: taggedOverride }),
     permissions: ({ key }) => one("config", "write", key),
+    movedBytes: movesKey,
     apply: rolloutEnd,
   },
 } satisfies Partial<Definitions>;

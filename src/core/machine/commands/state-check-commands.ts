@@ -4,6 +4,7 @@ import { all } from "../identity/permissions.ts";
 import { tableNames } from "../state/tables.ts";
 import type { CommandDefinition } from "./definition.ts";
 import * as field from "./fields.ts";
+import { movesNothing } from "./moved-bytes.ts";
 
 /** The longest key that storage accepts. */
 const rowKeyBytesMax = 1978;
@@ -30,6 +31,7 @@ export const stateCheck: CommandDefinition<"stateCheck"> = {
   }),
   permissions: () => all("cluster", "manage"),
   sender: "member",
+  movedBytes: movesNothing,
   apply: () => ok({ noted: true } as const),
 };
 
@@ -39,5 +41,6 @@ export const stateReport: CommandDefinition<"stateReport"> = {
   fields: field.fields({ member: field.nodeId, hashed }),
   permissions: () => all("cluster", "manage"),
   sender: "member",
+  movedBytes: movesNothing,
   apply: () => ok({ noted: true } as const),
 };

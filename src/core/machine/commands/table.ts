@@ -1,10 +1,12 @@
 // Encoding, authorization, validation, admission control, version checks and apply all read this
 // table. docs/internals/new-operation.md explains how to add a command.
+
 import { assert } from "../../base/assert.ts";
 import type { Permission } from "../caller.ts";
 import type { CommandBody, CommandKind } from "../command.ts";
 import { isRule, type KeyWrite, policyRoot, schemaRoot } from "../rule-keys.ts";
 import type { ValidatedDraft } from "../state/draft.ts";
+import type { TableReader } from "../state/tables.ts";
 import { identityRecover } from "./admin-recovery.ts";
 import { changeRequestCommands } from "./change-request-commands.ts";
 import { configCommands } from "./config-commands.ts";
@@ -90,6 +92,11 @@ export function commandPermissions(body: CommandBody): readonly Permission[] {
 /** The approximate bytes of memory that a command takes while it waits. */
 export function commandSize(body: CommandBody): number {
   return definitionOf(body).size?.(body) ?? itemBytes;
+}
+
+/** See `CommandDefinition.movedBytes`. */
+export function movedBytesOf(tables: TableReader, body: CommandBody, bytesMax: number): number {
+  return definitionOf(body).movedBytes(body, tables, bytesMax);
 }
 
 /** See `CommandDefinition.writes`. */

@@ -43,6 +43,7 @@ import {
 } from "./config-commands.ts";
 import { type CommandDefinition, itemBytes } from "./definition.ts";
 import * as field from "./fields.ts";
+import { bytesAtKeys } from "./moved-bytes.ts";
 
 type Body = BodyOf<"transaction">;
 
@@ -115,6 +116,8 @@ export const transaction: CommandDefinition<"transaction"> = {
     [writes, otherwise].map((list) =>
       list.map((write) => ({ key: write.key, value: write.kind === "put" ? write.value : null })),
     ),
+  movedBytes: ({ writes, otherwise }, tables, bytesMax) =>
+    Math.max(bytesAtKeys(writes, tables, bytesMax), bytesAtKeys(otherwise, tables, bytesMax)),
   apply: transact,
 };
 

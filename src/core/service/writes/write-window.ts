@@ -2,10 +2,10 @@ import { type Release, Semaphore } from "../../flow/limits.ts";
 import type { Applied } from "../../machine/apply.ts";
 import type { Caller } from "../../machine/caller.ts";
 import type { CommandBody } from "../../machine/command.ts";
+import { movedBytesOf } from "../../machine/commands/table.ts";
 import type { Driver } from "../../replica/driver.ts";
 import type { Clock, OutcomeIn } from "../../replica/ports.ts";
 import type { NewProposal } from "../../replica/proposals.ts";
-import { movedBytesOf } from "./moved-bytes.ts";
 
 type Replica = Pick<Driver<Applied>, "propose" | "raft" | "tables" | "isCheckpointBehind">;
 type Write = NewProposal<OutcomeIn<Applied>>;

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { anyone } from "../../../../src/core/machine/caller.ts";
+import { movedBytesOf } from "../../../../src/core/machine/commands/table.ts";
 import type { CommandBody } from "../../../../src/core/service/service.ts";
-import { movedBytesOf } from "../../../../src/core/service/writes/moved-bytes.ts";
 import { newestTables } from "../machine/histories.ts";
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { NodeCluster } from "./node-cluster.ts";
@@ -47,6 +47,39 @@ test("the end of a lease counts the values of its keys", () => {
     make.release("other", leaseId, other.fence),
   ];
   expect(endings.map((body) => movedBytesOf(machine.tables, body, 100))).toEqual([40, 40, 0]);
+});
+
+test.each([
+  ["a break", make.acquire("l"), () => make.breakLock("l")],
+  [
+    "the release of one lock of a set",
+    make.acquireAll(["l", "m"]),
+    ({ leaseId }, { holders }) => make.release("l", leaseId, holders[0].fence),
+  ],
+  [
+    "a cancelled wait",
+    make.acquire("held", { waitMs: 1_000 }),
+    ({ ticket }) => make.cancel("held", ticket),
+  ],
+  [
+    "the end of a run",
+    make.startJob("l", 1),
+    ({ fence }) => make.finishJob("l", fence, "succeeded"),
+  ],
+  [
+    "a cancelled run",
+    make.startJob("l", 1),
+    () => ({ kind: "jobCancel", name: "l", tick: null, reason: null, by: null }),
+  ],
+])("%s counts the values on the lease that it ends", (_, begin, end) => {
+  const machine = new MachineFixture(newestTables());
+  machine.do(make.acquire("held"));
+  const begun = machine.do(begin);
+  machine.do(make.put("a", "x".repeat(20), { lease: begun.leaseId }));
+  const body = end(begun, machine.tables.get("locks", "l"));
+  expect(movedBytesOf(machine.tables, body, 100)).toBe(20);
+  machine.do(body);
+  expect(machine.tables.get("config", "a")).toBeUndefined();
 });
 
 const options = { caller: anyone, requestId: null, timeoutMs: 5_000 };
