@@ -6,7 +6,10 @@ import { assert } from "../../src/core/base/assert.ts";
 import { err, ok, type Result } from "../../src/core/base/result.ts";
 import {
   type Caller,
+  type CommandBody,
+  type CommandResults,
   type CompoundCall,
+  isAudited,
   isRule,
   type ReadOptions,
   type StorePosition,
@@ -141,6 +144,17 @@ export function keyWriteOptionsOf(
   if (override === undefined && key !== undefined && !isRule(key)) return options;
   const origin = originOf(call.response.req, context);
   return override === undefined ? { ...options, origin } : { ...options, origin, override };
+}
+
+/** Proposes a command with its request's options, and with its origin if the command is audited. */
+export async function execute<Kind extends CommandBody["kind"]>(
+  command: { readonly kind: Kind } & Extract<CommandBody, { readonly kind: Kind }>,
+  call: WriteCall,
+  context: RouteContext,
+): Promise<Result<CommandResults[Kind], Problem>> {
+  const origin = isAudited(command) && { origin: originOf(call.response.req, context) };
+  const done = await context.service.execute<Kind>(command, { ...writeOptionsOf(call), ...origin });
+  return done.ok ? done : fail(done.error, context);
 }
 
 /** Parses `storeId.index`. `text` must have passed validation against the spec. */
