@@ -23,12 +23,7 @@ const checks = new WeakMap<Checked, ConditionCheck>();
 
 /** Builds an operation's check on first use, like its validators. */
 export function conditionCheckOf(operation: Checked): ConditionCheck {
-  let check = checks.get(operation);
-  if (check === undefined) {
-    check = new ConditionCheck(operation);
-    checks.set(operation, check);
-  }
-  return check;
+  return checks.getOrInsertComputed(operation, () => new ConditionCheck(operation));
 }
 
 class ConditionCheck {

@@ -112,8 +112,7 @@ export class ConnectionLimiter {
   }
 
   #moveToEnd(connection: Connection): void {
-    const own = this.#usedByAddress.get(connection.address) ?? new Set();
-    this.#usedByAddress.set(connection.address, own);
+    const own = this.#usedByAddress.getOrInsertComputed(connection.address, () => new Set());
     connection.usedAtMs = this.#ports.nowMs();
     for (const set of [this.#used, own]) {
       set.delete(connection);

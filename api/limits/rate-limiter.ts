@@ -84,11 +84,9 @@ export class RateLimiter {
 
   #bucketsOf(caller: Caller): Record<keyof RateLimits, TokenBucket> | undefined {
     if (!this.appliesTo(caller)) return undefined;
-    const buckets = this.#buckets.get(caller.name) ?? {
+    return this.#buckets.getOrInsertComputed(caller.name, () => ({
       requestsPerSecond: new TokenBucket(this.#limits.requestsPerSecond),
       bytesPerSecond: new TokenBucket(this.#limits.bytesPerSecond),
-    };
-    this.#buckets.set(caller.name, buckets);
-    return buckets;
+    }));
   }
 }

@@ -32,9 +32,7 @@ export class BufferPool {
    */
   give({ buffer: memory }: Uint8Array): void {
     if (!this.#taken.delete(memory)) return;
-    const free = this.#free.get(memory.byteLength) ?? [];
-    free.push(new WeakRef(memory));
-    this.#free.set(memory.byteLength, free);
+    this.#free.getOrInsert(memory.byteLength, []).push(new WeakRef(memory));
   }
 }
 

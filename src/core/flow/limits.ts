@@ -82,7 +82,7 @@ export class Semaphore<Limit extends { readonly max: number } = { readonly max: 
   enqueue(request: PermitRequest, grant: (release: Release) => void): () => void {
     const waiter = { request, grant };
     const { key } = request;
-    this.#waiters.set(key, (this.#waiters.get(key) ?? new Queue()).add(waiter));
+    this.#waiters.getOrInsertComputed(key, () => new Queue()).add(waiter);
     const isWeighted = this.#limits.weight !== undefined;
     if (isWeighted) this.#grantWaiters(key);
     else this.#grantNext(key);

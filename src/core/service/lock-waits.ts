@@ -62,9 +62,7 @@ export class LockWaits {
   add(wait: Wait, settle: Settle, lost: () => void = () => undefined): { cancel(): void } {
     const key = wait.ticket;
     const waiter: Waiter = { wait, settle, lost, renewAtMs: undefined };
-    const waiters = this.#waits.get(key) ?? new Set<Waiter>();
-    waiters.add(waiter);
-    this.#waits.set(key, waiters);
+    const waiters = this.#waits.getOrInsert(key, new Set()).add(waiter);
     return {
       cancel: () => {
         waiters.delete(waiter);

@@ -115,8 +115,7 @@ export class IncarnationRegister {
       this.#contested.delete(nodeId);
       return { kind: "accepted", remember: claimed };
     }
-    const contested = this.#contested.get(nodeId) ?? new Map<string, number>();
-    this.#contested.set(nodeId, contested);
+    const contested = this.#contested.getOrInsert(nodeId, new Map());
     const sinceMs = Math.min(contested.get(incarnationId) ?? activeMs, activeMs);
     // Several copies may connect alternately. Evict the least recently seen ones, which have
     // probably exited.

@@ -44,8 +44,10 @@ function overrideEvents({ meta }: Draft, changes: readonly AuditedChange[]): rea
   for (const { key, version, override, revision } of changes) {
     if (override === undefined) continue;
     const { prefix, reason } = override;
-    const group = byPrefix.get(prefix) ?? { head: [reason, `revision ${revision}`], keys: [] };
-    byPrefix.set(prefix, group);
+    const group = byPrefix.getOrInsert(prefix, {
+      head: [reason, `revision ${revision}`],
+      keys: [],
+    });
     const leaseId = meta.clusterVersion >= overrideLeaseSinceVersion ? version?.leaseId : null;
     // The end of the lease deletes the key without approval, so a shortened list must keep it.
     if (typeof leaseId === "string") group.keys.unshift(`${key} until lease ${leaseId} ends`);

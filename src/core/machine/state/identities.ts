@@ -111,9 +111,7 @@ class Principals {
     if (roles === undefined) this.rows.delete(name);
     else this.rows.set(name, roles);
     for (const role of roles ?? []) {
-      const names = this.byRole.get(role) ?? new OrderedMap();
-      names.set(name, name);
-      this.byRole.set(role, names);
+      this.byRole.getOrInsertComputed(role, () => new OrderedMap()).set(name, name);
     }
   }
 }
@@ -138,7 +136,7 @@ class Tokens {
 
     const { principal, expiresAtMs } = token;
     this.rows.set(id, token);
-    this.byPrincipal.set(principal, (this.byPrincipal.get(principal) ?? new Set<string>()).add(id));
+    this.byPrincipal.getOrInsertComputed(principal, () => new Set()).add(id);
     if (expiresAtMs !== null) this.byExpiry.set(expiryKey(expiresAtMs, id), id);
   }
 }

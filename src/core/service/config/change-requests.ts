@@ -53,14 +53,13 @@ export async function listPendingChangeRequests(
   type Found = ChangeRequestName & { size: number | undefined; count: number; visible: string[] };
   const found = new Map<Revision, Found>();
   const scanned = await forEachStaged(call, ({ key, record }) => {
-    const request = found.get(record.modRevision) ?? {
+    const request = found.getOrInsertComputed(record.modRevision, () => ({
       id: reviewOf(record).id,
       revision: record.modRevision,
       size: record.metadata?.review?.size,
       count: 0,
       visible: [],
-    };
-    found.set(record.modRevision, request);
+    }));
     request.count += 1;
     if (maySee(self.value, key, record.author)) request.visible.push(key);
   });

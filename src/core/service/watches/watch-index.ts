@@ -45,8 +45,7 @@ export class WatchIndex<Item> {
         addTo(keys, target.key, item);
         continue;
       }
-      const ofLength = prefixes.get(target.prefix.length) ?? new Map();
-      prefixes.set(target.prefix.length, ofLength);
+      const ofLength = prefixes.getOrInsertComputed(target.prefix.length, () => new Map());
       addTo(ofLength, target.prefix, item);
     }
   }

@@ -60,7 +60,7 @@ export function byUrgency(a: ConnectedClient, b: ConnectedClient): number {
 }
 
 /** A client has two connections while it moves to another node. This keeps the more urgent one. */
-export function distinctClients({ items }: ClientList): readonly ConnectedClient[] {
+export function distinctClients({ items }: Pick<ClientList, "items">): readonly ConnectedClient[] {
   const seen = new Set<string>();
   return items.filter(({ id }) => !seen.has(id) && seen.add(id));
 }
