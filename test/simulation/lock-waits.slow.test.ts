@@ -268,17 +268,6 @@ describe("an arrival at a barrier without short polls", () => {
   });
 });
 
-test("no party leaves a barrier while a member runs the last release", async () => {
-  const { far, post } = await start({ versions: [14, 15, 15] });
-  const arrive = (more = {}) => post(far, "/v1/barriers/b?holdMs=0", { parties: 2, ...more })();
-  const { ticket } = (await arrive()).body;
-  // That release rejects a fourth number.
-  expect(ticket.split(".")).toHaveLength(3);
-  expect((await arrive({ ticket, leave: true })).body.code).toBe("invalid_request");
-  expect((await arrive()).body).toMatchObject({ passed: true, position: 2 });
-  expect((await arrive({ ticket })).body).toMatchObject({ passed: true, position: 1 });
-});
-
 describe("after an outage of the whole cluster", () => {
   const ttlMs = 10_000;
 

@@ -35,7 +35,7 @@ async function clusterAtVersion7() {
   return run;
 }
 
-test("nodes that skip 1.3.0 say for whom they wait, and serve the old log once all are upgraded", async () => {
+test("nodes that skip a release say for whom they wait, and serve the old log once all are upgraded", async () => {
   const { node, runUntil, pass, acceptsWrite, addVoter } = await clusterAtVersion7();
   const before = configOf(node(0));
   for (const index of [0, 1]) {
@@ -95,12 +95,16 @@ test("a node publishes its protections only when every member can read them", as
   expect(published().protections).toEqual(["encryption", "authentication"]);
 });
 
-test("a node publishes the ids of its master keys only when no member runs 1.3.0", async () => {
+test("a node publishes the ids of its master keys only when every member can read them", async () => {
   const protections = { encryptionKeyFile: "key" };
-  const { node, runUntil, pass } = scripted(3, 0, { protections, versions: [14, 15, 15] });
-  const published = () => node(2).process.service.inside.tables.get("nodes", "n2");
+  const { node, runUntil, pass } = scripted(3, 0, { protections, versions: [14, 14, 14] });
+  const published = () => node(2).process?.service.inside.tables.get("nodes", "n2") ?? {};
   await pass();
-  await runUntil(() => published().protections !== undefined);
+  expect(await runUntil(() => statusOf(node(2)).clusterVersion === 14)).toBe(true);
+  await pass();
+  for (const index of [1, 2]) node(index).upgrade({ version: 15, downMs: 10 });
+  expect(await runUntil(() => published().version === 15, 60_000)).toBe(true);
+  await pass();
   expect(published().masterKeyIds).toBeUndefined();
 
   node(0).upgrade({ version: 15, downMs: 10 });
@@ -108,7 +112,7 @@ test("a node publishes the ids of its master keys only when no member runs 1.3.0
   expect(published().masterKeyIds).toEqual(["0123abcd"]);
 });
 
-// A leader of 1.3.0 leaves the version at 1 if a founder has never run.
+// A leader of the last release leaves the version below the minimum if a founder has never run.
 test("a follower blames the version, and not the quorum, if its leader does not raise it", async () => {
   const wanted = vi.spyOn(VersionCheck.prototype, "wanted").mockReturnValue(undefined);
   onTestFinished(() => wanted.mockRestore());
@@ -124,6 +128,6 @@ test("a follower blames the version, and not the quorum, if its leader does not 
     (result) => results.push(result.error),
   );
   await runUntil(() => results.length > 0);
-  expect(results).toEqual([{ kind: "upgradeInProgress", needs: 14, clusterVersion: 1 }]);
+  expect(results).toEqual([{ kind: "upgradeInProgress", needs: 15, clusterVersion: 1 }]);
   expect(notReady(follower)).toMatchObject([{ detail: expect.stringContaining("never run") }]);
 });

@@ -1,4 +1,4 @@
-/** Upgrades the stores of backup locations that 1.3.0 has left, in a directory and on S3. */
+/** Upgrades the stores of backup locations that the last release has left, in a directory and on S3. */
 import { randomUUID } from "node:crypto";
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -29,7 +29,7 @@ describe.each(["a directory", "S3"])("in %s", (kind) => {
   }, 90_000);
   afterAll(() => minio?.stop());
 
-  /** A new location, in which production runs on 1.3.0 and has a backup. */
+  /** A new location, in which production runs on the last release and has a backup. */
   async function newLocation() {
     const url = kind === "S3" ? `s3://backups/${randomUUID()}` : temporaryDirectory();
     const env = { ...minio?.environment, KEYHOLD_BACKUP_TO: url };
@@ -46,117 +46,33 @@ describe.each(["a directory", "S3"])("in %s", (kind) => {
     return { env, restore, newSite, takeOver, production, productionId };
   }
 
-  it("production and its clone both keep serving, until an operator chooses", async () => {
+  it("a store that the last release stopped stays stopped until it takes over", async () => {
     const { restore, newSite, takeOver, production, productionId } = await newLocation();
-    const clone = await newSite();
-    const cloneId = await clone.serve(restore, released);
-    await clone.backUp("clone on 1.3.0");
-    await expectOwnership(production, { owner: productionId, rivalStores: [cloneId] });
-
-    await production.serve();
-    await clone.backUp("clone beside an upgraded store");
-    await clone.serve(restore);
-    await production.backUp("upgraded");
-    await clone.backUp("upgraded clone");
-    await expectOwnership(production, { rivalStores: [cloneId] });
-    await expectOwnership(clone, { rivalStores: [productionId] });
-
+    await production.node.stop();
     const next = await newSite();
-    await next.start(restore);
-    await next.untilWaiting("other_store", "several stores");
-    const { backups } = await production.get("/v1/backups");
-    const { name } = backups.find(({ storeId }) => storeId === productionId);
-    const file = { KEYHOLD_RESTORE_FROM: `${restore.KEYHOLD_RESTORE_FROM}/${name}` };
-    await next.start(file);
-    await next.untilWaiting("other_store", "set another KEYHOLD_BACKUP_TO");
-    await next.node.stop();
-
-    const drill = await newSite();
-    await drill.serve({ ...file, KEYHOLD_BACKUP_TO: "" });
-    expect(await drill.read()).toBe("upgraded");
-    await drill.node.stop();
-    await production.backUp("after the drill");
-
-    expect(await takeOver("--store", productionId)).toContain(`Not stopped:  ${cloneId}`);
-    await expectOwnership(production, { owner: productionId });
-    await expectOwnership(clone, { owner: productionId, rivalStores: [productionId] });
-    await clone.expectServing();
-    await clone.untilBackupFails(`belongs to store ${productionId}`);
-
-    const nextId = await next.serve({ ...restore, KEYHOLD_TAKE_OVER_FROM: productionId });
-    expect(await next.read()).toBe("after the drill");
+    const taking = { KEYHOLD_TAKE_OVER_FROM: productionId };
+    const nextId = await next.serve({ ...restore, ...taking }, released);
+    await next.backUp("next");
+    await production.start({}, released);
     await production.untilReplacedBy(nextId);
-    await expectOwnership(clone, { owner: nextId, rivalStores: [nextId] });
-    await clone.expectServing();
-  });
 
-  it("a store that 1.3.0 restored in place keeps its backups, without an alert", async () => {
-    const { restore, production } = await newLocation();
-    await production.node.kill();
-    rmSync(production.node.dataDir, { recursive: true });
-    const storeId = await production.serve(restore, released);
-    await production.backUp("restored");
+    await production.start();
+    await eventually(async () => expect(await production.write("late")).toBeDefined());
+    // This shows that the node has listed the location.
+    await expectOwnership(production, { owner: nextId });
+    expect(await production.write("late")).toMatchObject({ replacedBy: nextId });
 
-    expect(await production.serve(restore)).toBe(storeId);
-    await production.backUp("upgraded");
-    await expectOwnership(production, {});
-  });
-
-  it.each(["a takeover", "a restore while it was down"])(
-    "a store that 1.3.0 stopped for %s stays stopped until it takes over",
-    async (cause) => {
-      const { restore, newSite, takeOver, production, productionId } = await newLocation();
-      await production.node.stop();
-      const next = await newSite();
-      const taking = cause === "a takeover" ? { KEYHOLD_TAKE_OVER_FROM: productionId } : {};
-      const nextId = await next.serve({ ...restore, ...taking }, released);
-      await next.backUp("next");
-      await production.start({}, released);
-      await production.untilReplacedBy(nextId);
-
-      await production.start();
-      await eventually(async () => expect(await production.write("late")).toBeDefined());
-      // This shows that the node has listed the location.
-      await expectOwnership(
-        production,
-        cause === "a takeover" ? { owner: nextId } : { rivalStores: [nextId] },
-      );
-      expect(await production.write("late")).toMatchObject({ replacedBy: nextId });
-
-      await takeOver("--store", productionId, "--replaces", nextId);
-      await production.node.untilReady();
-      await production.backUp("back");
-      await next.untilReplacedBy(productionId);
-    },
-  );
-
-  it("a store that 1.3.0 restored with a spent takeover is not passed over", async () => {
-    const { restore, newSite, takeOver, production, productionId } = await newLocation();
-    const settings = { ...restore, KEYHOLD_TAKE_OVER_FROM: productionId };
-    let storeId: string;
-    for (const value of ["second", "third"]) {
-      await production.node.kill();
-      rmSync(production.node.dataDir, { recursive: true });
-      storeId = await production.serve(settings, released);
-      await production.backUp(value);
-    }
-    await production.serve(settings);
-    await production.backUp("upgraded");
-
-    const next = await newSite();
-    await next.start({ ...restore, KEYHOLD_TAKE_OVER_FROM: storeId });
-    await next.untilWaiting("other_store", `--store ${storeId}`);
-    await takeOver("--store", storeId);
-    await next.node.untilReady();
-    expect(await next.read()).toBe("upgraded");
-    await production.untilReplacedBy((await next.get("/v1/cluster")).storeId);
+    await takeOver("--store", productionId, "--replaces", nextId);
+    await production.node.untilReady();
+    await production.backUp("back");
+    await next.untilReplacedBy(productionId);
   });
 
   it.each([
     ["a recovery", "KEYHOLD_RECOVER_STORE", "first"],
     ["an offline recovery", "", "first"],
     ["an empty start", "KEYHOLD_ABANDON_STORE", undefined],
-  ])("%s replaces a store that has only run on 1.3.0", async (_, setting, value) => {
+  ])("%s replaces a store that has only run on the last release", async (_, setting, value) => {
     const { env, production, productionId } = await newLocation();
     const { dataDir } = production.node;
     await production.node.kill();
@@ -174,7 +90,7 @@ describe.each(["a directory", "S3"])("in %s", (kind) => {
     await expectOwnership(production, { owner });
   });
 
-  it("a restore stops a node of 1.3.0 only if it takes over", async () => {
+  it("a restore stops a node of the last release only if it takes over", async () => {
     const { restore, newSite, production, productionId } = await newLocation();
     const next = await newSite();
     await next.start(restore);

@@ -32,33 +32,7 @@ const harmless = [
 
 /** The breaks for each row of the changelog's table of removed forms. */
 const removed = {
-  "`locks.once`, with the types `OnceOptions`, `OnceResult` and `JobRun`":
-    /^client:(createClient\(\)\.locks\.once|OnceOptions|OnceResult|JobRun) is gone$/,
-  "`keyhold lock run --every`, `--tick` and `--rerun`":
-    /^keyhold lock run --(every|tick|rerun) is gone$/,
-  "`config.staged`, with the types `StagedClient`, `StagedPage` and `StageOptions`":
-    /^client:(createClient\(\)\.config\.staged|StagedClient|StagedPage|StageOptions) is gone$/,
-  "`keyhold staged`": /^keyhold staged is gone$/,
-  "`POST /v1/approve/{key}`":
-    /^POST \/v1\/approve\/\{key\} is gone$|is never string:"approveChange"$/,
-  "The hook `setback`": /\.hooks\.setback is gone$/,
-  "`setbacks` at the end of a call": /\.hooks\.call\(\)\(0\)\.setbacks is gone$/,
-  "`refused` in the status of a live config": /\.config\.live\(.*\.refused is gone$/,
-  "`repeats` in `errorTable`": /^client:errorTable\.\w+\.repeats is gone$/,
-  "The types `Answered`, `CallSetback`, `Deed` and `RefusedValue`":
-    /^client:(Answered|CallSetback|Deed|RefusedValue) is gone$/,
-  "`behindEntries` in the error `not_caught_up`": /^NotCaughtUpProblem.*\.behindEntries is gone$/,
-  "The reason `too_old` and the error `not_found` in the list of clients":
-    /\.missing\[\]\.reason is never string:"too_old"$|\.clients\(\).*"not_found"> is gone$/,
-  "The error `upgrade_in_progress` of `cluster.update`":
-    /\.cluster\.update\(\).*"upgrade_in_progress"> is gone$/,
-  "`KEYHOLD_API_HOSTS`": /^setting apiHosts is gone$/,
-  "`KEYHOLD_ETCD_FACE`": /^setting etcdFace is gone$/,
-  "`KEYHOLD_ACQUIRE_HOLD_MS_MAX`": /^setting acquireHoldMsMax is gone$/,
-  "`KEYHOLD_BODY_BYTES_MAX`": /^setting bodyBytesMax is gone$/,
-  "The 18 gauges that repeated a counter, such as `keyhold_log_writes`": {
-    test: (found) => now.node.has(found.replace(/^(metric \w+) is gone$/, "$1_total")),
-  },
+  "The option `strict` of `live.ready`": /\.config\.live\(\)\.ready\(0\)\.strict is gone$/,
 };
 
 /** What scripts read: values, names, JSON and exit codes. Tables and messages are for people. */

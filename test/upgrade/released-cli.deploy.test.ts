@@ -96,7 +96,7 @@ async function keys({ run, runUntil, write, entry, directory }) {
   await run("mv copied moved");
   await run("ls app/", "app/open");
   await run("del app/open");
-  await run(`rollback app/ --to ${modRevision}`);
+  await run(`rollback app/ --to ${modRevision} --yes`);
   expect((await entry("app/db")).value).toEqual({ host: "a" });
   await run("put leaked first");
   const leaked = await entry("leaked");
@@ -123,6 +123,7 @@ async function keys({ run, runUntil, write, entry, directory }) {
   await run("rollout start app/name next --steps 50");
   await run("rollout ls", "app/name");
   await run("rollout show app/name", "next");
+  await run("rollout raise app/name --to 60", "60");
   await run("rollout abort app/name");
   await run("rollout start app/name last --steps 50");
   await run("rollout promote app/name");
@@ -148,6 +149,8 @@ async function identityAndChangeRequests({ run, entry, asAdmin }) {
   await run("whoami", "admin");
   await run("can write config app/name");
   await run("role set editor read,write,delete:config:*");
+  await run("role grant editor read:lock:*");
+  await run("role revoke editor read:lock:*");
   await run("role ls", "editor");
   await run("principal set ann editor");
   await run("principal limit ann 100");
@@ -155,15 +158,6 @@ async function identityAndChangeRequests({ run, entry, asAdmin }) {
   const token = await run("token create ann", "khk_");
   const asAnn = { env: { KEYHOLD_TOKEN: token } };
 
-  await run("staged put prod/a 1", "", asAnn);
-  await run("staged ls", "prod/a");
-  // The changelog lists its route as removed.
-  const { modRevision } = await entry("_staged/prod/a");
-  await run(`staged approve prod/a ${modRevision}`, "/v1/approve", { status: 1 });
-  await run(`request approve ${modRevision} ${modRevision}`);
-  await run("get prod/a", "1");
-  await run("staged put prod/b 1", "", asAnn);
-  await run("staged reject prod/b");
   for (const decision of ["reject", "withdraw", "approve"]) {
     const proposed = await run("request propose prod/c 3 prod/d 4 -o json", "", asAnn);
     const { id } = JSON.parse(proposed);
@@ -206,8 +200,8 @@ async function coordination({ run, self, asAdmin }) {
 }
 
 async function jobs({ run, runUntil, asAdmin }) {
-  await run("job once report --tick 1 -- echo printed", "printed");
-  await run("job once report --tick 2 -- false", "", { status: 1 });
+  await run("job once report --rerun --tick 1 -- echo printed", "printed");
+  await run("job once report --rerun --tick 2 -- false", "", { status: 1 });
   await run("job ls", "report");
   await run("job show report", "failed");
   await run("job retry report --wait 0s");
@@ -216,10 +210,10 @@ async function jobs({ run, runUntil, asAdmin }) {
   await run("job resume report");
   await run("job rm report");
   // Tabs, because the line is split at spaces.
-  const line = "job run often --cron *\t*\t*\t*\t*\t* -- echo printed";
+  const line = "job run often --rerun --cron *\t*\t*\t*\t*\t* -- echo printed";
   await (await runUntil(line, ({ stdout }) => stdout.includes("printed"))).end();
 
-  const yearly = "job run rare --cron 0\t3\t29\t2\t* -- sleep 600";
+  const yearly = "job run rare --rerun --cron 0\t3\t29\t2\t* -- sleep 600";
   const job = () => asAdmin("GET /v1/jobs/rare");
   const scheduler = await runUntil(yearly, async () => (await job()).schedule);
   await run("job trigger rare --wait 0s");

@@ -28,7 +28,7 @@ async function startSite() {
   /** Two replicas. Returns their runs and the codes of their errors. */
   const schedule = (name, cron, work = (_, __) => {}) => {
     const [runs, errors] = [[], []];
-    const options = { cron, onError: ({ code }) => errors.push(code) };
+    const options = { cron, rerun: true, onError: ({ code }) => errors.push(code) };
     for (const { jobs } of [connect(), connect()])
       jobs.schedule(name, options, (hold, run) => work(hold, run, runs.push(run)));
     return { runs, errors };
@@ -104,9 +104,9 @@ async function triggersPastAnInterruption({ control, job, schedule, operator }) 
 }
 
 async function callsOnce({ connect, control, job, cli }) {
-  const { jobs, locks } = connect();
+  const { jobs } = connect();
   const once = (tick, script) =>
-    cli("job", "once", "once", "--tick", String(tick), "--", "sh", "-c", script);
+    cli("job", "once", "once", "--rerun", "--tick", String(tick), "--", "sh", "-c", script);
   const running = once(1, "exec sleep 600");
   await until(async () => (await job("once").catch(() => {}))?.runs[0]?.outcome === "running");
   await control("pause", "once");
@@ -115,14 +115,13 @@ async function callsOnce({ connect, control, job, cli }) {
   expect(await once(1, "echo ran")).toMatchObject({ code: 11, out: "" });
 
   expect(await once(2, "echo ran")).toEqual({
-    code: 0,
+    code: 11,
     out: "",
     err: expect.stringContaining("paused"),
   });
   const fail = () => expect.unreachable();
-  expect(await unwrap(jobs.run("once", { tick: 3 }, fail))).toMatchObject({ ran: false });
-  const claim = await locks.once("once", { tick: 4, ttlMs: 60_000 }, fail);
-  expect(claim).toMatchObject({ value: { ran: false } });
+  const skipped = await jobs.run("once", { tick: 3, rerun: true }, fail);
+  expect(skipped.error?.code).toBe("job_blocked");
   expect(await cli("job", "rm", "once")).toMatchObject({
     err: expect.stringContaining("is paused"),
   });
@@ -136,25 +135,10 @@ async function callsOnce({ connect, control, job, cli }) {
   expect(await once(tick, "echo ran")).toMatchObject({ code: 0, out: "ran\n" });
 }
 
-/** A rolling deploy that switches to jobs has both kinds of replica for a while. */
-async function sharesTicksWithLocksOnce({ connect, operator }) {
-  const { locks } = connect();
-  const old = (tick) => unwrap(locks.once("mixed", { tick, ttlMs: 60_000 }, () => {}));
-  const next = (tick) => unwrap(operator.jobs.run("mixed", { tick, rerun: false }, () => {}));
-  const results = [await old(1), await next(1), await next(2), await old(2), await old(3)];
-  expect(results.map(({ ran }) => ran)).toEqual([true, false, true, false, true]);
-}
-
 test("the released SDK and CLI obey a pause, a trigger and a cancellation", {
   timeout: 300_000,
 }, async () => {
   const site = await startSite();
-  const parts = [
-    skipsTheTicksOfAPause,
-    triggersAndCancels,
-    triggersPastAnInterruption,
-    callsOnce,
-    sharesTicksWithLocksOnce,
-  ];
+  const parts = [skipsTheTicksOfAPause, triggersAndCancels, triggersPastAnInterruption, callsOnce];
   await Promise.all(parts.map((part) => part(site)));
 });

@@ -5,6 +5,7 @@ import { startNewestCluster } from "./newest-cluster.ts";
 import { releasedSdk } from "./releases.ts";
 
 const ttl = { ttlMs: 60_000 };
+const job = { ...ttl, rerun: true };
 
 /** The functions of a client by their paths, such as `config.schemas.set`. */
 function methodsOf(object, prefix = "") {
@@ -87,6 +88,7 @@ async function config({ call, shows, start }) {
   await call("config.purge", "app/db", [modRevision]);
   for (const end of ["abort", "promote"]) {
     await call("config.rollouts.start", "app/db", end, { steps: [{ percent: 50 }] });
+    await shows("60", "config.rollouts.raise", "app/db", { percent: 60 });
     await call(`config.rollouts.${end}`, "app/db");
   }
   const live = start("config.live", "app/");
@@ -134,7 +136,6 @@ async function coordination({ call, shows, asAdmin }) {
   const tried = await call("locks.tryAcquire", "tried", ttl);
   expect((await call("locks.resume", tried.handOver().value)).fence).toBe(tried.fence);
   await call("locks.acquireAll", ["a", "b"], ttl);
-  await shows("done", "locks.once", "hourly", { ...ttl, tick: 1 }, async () => "done");
   await shows("led", "elections.lead", "boss", { ...ttl, candidate: "a" }, async () => "led");
   const leader = await call("elections.campaign", "boss", { ...ttl, candidate: "first" });
   await call("elections.proclaim", leader, "second");
@@ -148,8 +149,8 @@ async function coordination({ call, shows, asAdmin }) {
 }
 
 async function jobs({ call, shows, start }) {
-  await shows("done", "jobs.run", "report", { ...ttl, tick: 1 }, () => "done");
-  const failed = await start("jobs.run", "report", { ...ttl, tick: 2 }, () => {
+  await shows("done", "jobs.run", "report", { ...job, tick: 1 }, () => "done");
+  const failed = await start("jobs.run", "report", { ...job, tick: 2 }, () => {
     throw new Error("out of paper");
   });
   expect(failed.error?.code).toBe("job_failed");
@@ -160,22 +161,22 @@ async function jobs({ call, shows, start }) {
   await call("jobs.resume", "report");
   await call("jobs.remove", "report");
 
-  await call("jobs.run", "manual", { ...ttl, tick: 1 }, () => {});
+  await call("jobs.run", "manual", { ...job, tick: 1 }, () => {});
   const { tick } = await call("jobs.trigger", "manual");
-  const cancelled = await start("jobs.run", "manual", { ...ttl, tick }, async (_, { signal }) => {
+  const cancelled = await start("jobs.run", "manual", { ...job, tick }, async (_, { signal }) => {
     await call("jobs.cancel", "manual");
     await until("the run is told to stop", 30_000, () => signal.aborted);
   });
   expect(cancelled.error?.code).toBe("job_cancelled");
 
   let hasRun = false;
-  const options = { ...ttl, cron: "* * * * * *", onRun: () => (hasRun = true) };
+  const options = { ...job, cron: "* * * * * *", onRun: () => (hasRun = true) };
   const schedule = start("jobs.schedule", "often", options, () => undefined);
   await until("the scheduled job has run", 30_000, () => hasRun);
   await schedule.stop();
 }
 
-async function identityAndChangeRequests({ call, shows, start, connect, asAdmin }) {
+async function identityAndChangeRequests({ call, shows, connect, asAdmin }) {
   await shows("admin", "identity.whoami");
   await shows("true", "identity.can", { verb: "write", kind: "config", name: "a" });
   const verbs = ["read", "write", "delete"];
@@ -189,16 +190,6 @@ async function identityAndChangeRequests({ call, shows, start, connect, asAdmin 
 
   const ann = connect(token);
   const storedAt = async (key) => (await asAdmin(`GET /v1/config/${key}`)).value;
-  await ann.call("config.staged.put", "prod/a", 1);
-  await shows("prod/a", "config.staged.list");
-  const { modRevision: revision } = await asAdmin("GET /v1/config/_staged/prod/a");
-  // The changelog lists its route as removed.
-  const refused = await start("config.staged.approve", "prod/a", { revision });
-  expect(refused.error.code).toBe("not_found");
-  await call("config.requests.approve", { id: revision, revision });
-  await ann.call("config.staged.delete", "prod/a");
-  await call("config.staged.reject", "prod/a");
-  expect(await storedAt("prod/a")).toBe(1);
   for (const decision of ["reject", "withdraw", "approve"]) {
     const proposed = await ann.call("config.requests.propose", [{ key: "prod/b", value: 2 }]);
     const amended = await ann.call("config.requests.amend", proposed, [
@@ -248,20 +239,4 @@ test("the released SDK runs every method", { timeout: 300_000 }, async () => {
   await site.call("shutdown", { interrupt: true, timeoutMs: 1_000 });
   site.start("close");
   expect([...site.unused], "methods that were not called").toEqual([]);
-});
-
-test("its live config follows a raise, which it does not know", async () => {
-  const { call, start, cluster, token } = await startSite();
-  await call("config.put", "flags/a", "old");
-  await call("config.rollouts.start", "flags/a", "new", { steps: [{ percent: 0 }] });
-  const live = start("config.live", "flags/", { subject: { id: "web-1" } });
-  onTestFinished(() => live.close());
-  expect(await live.ready()).toMatchObject({ value: { a: "old" } });
-  const raised = await fetch(`${cluster.urls[0]}/v1/rollouts/flags/a/raise`, {
-    method: "POST",
-    headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
-    body: '{"percent":100}',
-  });
-  expect(raised.status).toBe(200);
-  await until("the live config has the new value", 30_000, () => live.value.a === "new");
 });

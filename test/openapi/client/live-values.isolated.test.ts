@@ -137,8 +137,7 @@ describe("a rejected value", () => {
     expect(warnings).toEqual([expect.stringContaining('ignores the value of "ready/size"')]);
     await write("ready/", { size: 2 }, live);
     await write("ready/", { size: "many" }, live);
-    expect(await must(live.ready({ strict: true }))).toEqual({ size: 2, theme: "dark" });
-    await expect(live.ready({ strict: false })).rejects.toThrow("always strict");
+    expect(await must(live.ready())).toEqual({ size: 2, theme: "dark" });
   });
 
   test("is replaced by the cached value of its key, but not by a default that a cache implies", async () => {

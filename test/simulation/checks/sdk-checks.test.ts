@@ -308,21 +308,6 @@ describe("an acquire that failed", () => {
     expect(checksOf([grant, release], { code: "unreachable" })).toEqual(untrue);
     expect(checksOf([queued, grant, release], { code: "unreachable" })).toEqual([]);
   });
-  test.each(["lockAcquire", "lockAcquireAll"])(
-    "need not release a grant that follows the response that its request is unknown, but only at cluster version 14: %s",
-    (kind) => {
-      const unknown = { code: "outcome_unknown", outcome: "unknown" } as const;
-      const late = { ...ran(5, { kind, owner: "w" }), batches: grant.batches };
-      const recall = (id: string, clusterVersion: number) => ({
-        ...fact(4, 1000, []),
-        clusterVersion,
-        request: { id, executed: false, outcome: "requestForgotten 0" },
-      });
-      expect(checksOf([recall("s0.1-5", 14), late], unknown)).toEqual([]);
-      expect(checksOf([recall("s0.1-4", 14), late], unknown)).toEqual(abandoned);
-      expect(checksOf([recall("s0.1-5", 15), late], unknown)).toEqual(abandoned);
-    },
-  );
   test("releases its grant, unless its client was stopped", () => {
     const unknown = { code: "outcome_unknown", outcome: "unknown" } as const;
     expect(checksOf([grant], unknown)).toEqual(abandoned);

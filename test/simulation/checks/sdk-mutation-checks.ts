@@ -67,8 +67,6 @@ const verdicts: readonly string[] = ["lock_held", "wait_timeout", "wait_cancelle
  * follow a place in the queue, or a grant that was lost again. But:
  * - After the cluster's verdict, or if it never joined the queue, it neither has nor gets the lock.
  * - Otherwise its client withdraws it, and so releases a grant, unless the client is stopped.
- *   The exception is an attempt that arrives after a cluster at version 14 has told the client that
- *   it knows no such request. That grant ends with its lease.
  */
 export function checkSdkWaits(
   facts: readonly CommittedFact[],
@@ -83,16 +81,6 @@ export function checkSdkWaits(
         queuedAtMs.set(change.owner, committedAtMs);
     }
 
-  const [unknownIds, belatedOwners] = [new Set<string>(), new Set<string | null>()];
-  for (const { request, command, clusterVersion } of facts) {
-    if (request === null) continue;
-    if (clusterVersion < 15 && request.outcome.startsWith("requestForgotten "))
-      unknownIds.add(request.id);
-    const body = command?.body;
-    const isAcquire = body?.kind === "lockAcquire" || body?.kind === "lockAcquireAll";
-    if (isAcquire && unknownIds.has(request.id)) belatedOwners.add(body.owner);
-  }
-
   const findings: Finding[] = [];
   for (const { program, name, owner, code, outcome, failedAtMs } of waits) {
     const wasQueued = (queuedAtMs.get(owner) ?? Number.POSITIVE_INFINITY) <= failedAtMs;
@@ -105,7 +93,7 @@ export function checkSdkWaits(
       const isReleased = executions.has(`release ${fence} by ${program.name}`);
       if (outcome === "nothing" && (verdicts.includes(code) || !wasQueued))
         findings.push({ check, detail: `${told}; it holds the lock as ${fence} afterwards` });
-      else if (!isReleased && !mayHaveKnown && !program.wasStopped && !belatedOwners.has(owner))
+      else if (!isReleased && !mayHaveKnown && !program.wasStopped)
         findings.push({
           check: "an abandoned lock is released",
           detail: `${told}, and never released its grant ${fence}`,

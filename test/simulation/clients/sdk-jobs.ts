@@ -81,7 +81,6 @@ function drawTick({ random, world }: SdkHarness) {
 function drawTerms({ random }: SdkHarness) {
   const retry = { attempts: 2, delayMs: 100 };
   const repeats = random.pick([{ rerun: false }, { rerun: false }, { rerun: true }, { retry }]);
-  // Before cluster version 15, a start can have neither terms nor a grace period of its own.
   const grace = random.chance(0.7) && { graceMs: 200 };
   const terms = { ...repeats, ttlMs: random.integer(500, 3000), ...grace };
   return random.chance(0.3) ? { ...terms, timeLimitMs: 200 } : terms;

@@ -219,7 +219,7 @@ function memberLimitFindings({ members, reported }: ClusterView): readonly Findi
         count < membersMax ? { ...finding, level: "ok", isNote: true } : finding,
     ),
     ...nearLimitFindings("IDs of current and removed members", {
-      count: count + reported.removed.length,
+      count: count + (reported.removed?.length ?? 0),
       max: memberIdsMax,
       help: "find out why nodes are replaced so often; only a restore from a snapshot frees the IDs",
     }),

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
 import { digestOf, thisNode, tokenText } from "../../../../src/core/service/service.ts";
 import { sendAs, startGuardedApi } from "../../../kit/api/guarded-api.ts";
@@ -41,16 +41,6 @@ test("the status lists a token from its use until its revocation, without a log 
   expect(nodes[0].status.expiringTokens).toEqual([{ expiresAt }]);
   await run({ kind: "tokenRevoke", id: "used" });
   expect(await listed(admin)).toBeUndefined();
-});
-
-test("the status names no token while a member of 1.3.0 may cache it for other callers", async () => {
-  const { on, admin, create, get } = await start();
-  await get(await create("used", Date.now() + 3_600_000));
-  const status = on.service.status();
-  vi.spyOn(on.service, "status").mockReturnValue({ ...status, clusterVersion: 14 });
-  expect((await get(admin, "/v1/cluster")).expiringTokens).toEqual([
-    { expiresAt: expect.any(String) },
-  ]);
 });
 
 test("only the holder of an expired token or JWT learns that it has expired", async () => {

@@ -157,7 +157,7 @@ export function describeCoordination(api: () => TestApi): void {
       ticket,
       (await arrive()).body["ticket"],
       (await arrive()).body["ticket"],
-      "1.9999999999999999.1",
+      "1.9999999999999999.1.1",
     ];
     const outcomes = () => Promise.all(tickets.map((one) => outcomeOf(arrive({ ticket: one }))));
     expect(await outcomes()).toEqual([200, 200, 202, "key_not_found"]);

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { commandSinceVersion } from "../../../../src/core/machine/commands/table.ts";
 import { readMeta } from "../../../../src/core/machine/state/meta.ts";
 import { proposalOf } from "./access/world.ts";
 import { certified, MachineFixture, make } from "./machine-fixture.ts";
@@ -148,10 +147,6 @@ describe("a raise", () => {
     expect(store.as("ann", make.raiseRollout("k", 10)).kind).toBe("quotaExceeded");
     expect(store.as("ann", make.raiseRollout("k"))).toMatchObject({ percent: 20 });
   });
-
-  test("is never sent to a node of 1.3.0", () => {
-    expect(commandSinceVersion.rolloutRaise).toBe(15);
-  });
 });
 
 describe("on a key that needs approval", () => {
@@ -220,7 +215,7 @@ describe("a new rollout", () => {
     expect(store.start("5:100 5").kind).toBeUndefined();
   });
 
-  test("that 1.3.0 accepted is still accepted at its cluster version", () => {
+  test("in a log of cluster version 14 is still accepted", () => {
     const store = new Store(14);
     expect(store.as("ann", make.rollout("k", "1")).kind).toBeUndefined();
     store.startApproved("50:100 10");

@@ -17,28 +17,28 @@ import {
 import { MachineFixture, make } from "../machine/machine-fixture.ts";
 import { DriverCluster } from "../replica/driver-cluster.ts";
 
-const older: SoftwareVersion = { supported: 14, commandSince: commandSinceVersion };
+const older: SoftwareVersion = { supported: 15, commandSince: commandSinceVersion };
 const newer: SoftwareVersion = {
-  supported: 15,
-  commandSince: { ...commandSinceVersion, lockBreak: 15 },
+  supported: 16,
+  commandSince: { ...commandSinceVersion, lockBreak: 16 },
 };
 const breakLock: CommandBody = { kind: "lockBreak", name: "jobs" };
 
 const versionsOf = (cluster: DriverCluster) =>
   cluster.machines.map(({ driver }) => readMeta(driver.tables).clusterVersion);
 
-describe("an upgrade from version 14 to 15", () => {
+describe("an upgrade from version 15 to 16", () => {
   test("keeps the new command out of the log until the last node runs the new software", () => {
     const cluster = DriverCluster.unregistered(older);
     const { n1, n2, n3 } = cluster;
-    for (const machine of cluster.machines) cluster.register(machine, 14);
+    for (const machine of cluster.machines) cluster.register(machine, 15);
     for (const machine of [n2, n3]) {
       machine.restart(newer);
       cluster.tick(3);
-      cluster.register(machine, 15);
-      expect(versionsOf(cluster)).toEqual([14, 14, 14]);
+      cluster.register(machine, 16);
+      expect(versionsOf(cluster)).toEqual([15, 15, 15]);
       expect(cluster.propose(machine, breakLock)).toEqual([
-        { kind: "upgradeInProgress", needs: 15, clusterVersion: 14 },
+        { kind: "upgradeInProgress", needs: 16, clusterVersion: 15 },
       ]);
     }
     // Old commands continue throughout, from old and new nodes.
@@ -49,9 +49,9 @@ describe("an upgrade from version 14 to 15", () => {
     }
     n1.restart(newer);
     cluster.tick(40);
-    cluster.register(n1, 15);
+    cluster.register(n1, 16);
     cluster.tick(5);
-    expect(versionsOf(cluster)).toEqual([15, 15, 15]);
+    expect(versionsOf(cluster)).toEqual([16, 16, 16]);
     const ends = cluster.propose(n3, breakLock);
     cluster.tick(5);
     expect(ends).toEqual([
@@ -64,10 +64,10 @@ describe("an upgrade from version 14 to 15", () => {
   test("stops a node of the old software that comes back after it, before it applies anything new", () => {
     const cluster = DriverCluster.unregistered(newer);
     const { n3 } = cluster;
-    for (const machine of cluster.machines) cluster.register(machine, 15);
-    expect(versionsOf(cluster)).toEqual([15, 15, 15]);
+    for (const machine of cluster.machines) cluster.register(machine, 16);
+    expect(versionsOf(cluster)).toEqual([16, 16, 16]);
     expect(() => n3.restart(older)).toThrow(
-      "the cluster is at version 15, but this release supports versions up to 14",
+      "the cluster is at version 16, but this release supports versions up to 15",
     );
   });
 
@@ -76,41 +76,41 @@ describe("an upgrade from version 14 to 15", () => {
     const { n1, n2, n3 } = cluster;
     n3.restart(older);
     // It claims more than it can; so would a node that was downgraded after it had said hello.
-    for (const machine of [n1, n2, n3]) cluster.register(machine, 15);
-    expect(n3.fatal.map(String)).toEqual([expect.stringContaining("is at version 15")]);
-    expect(readMeta(n3.driver.tables).clusterVersion).toBe(14);
+    for (const machine of [n1, n2, n3]) cluster.register(machine, 16);
+    expect(n3.fatal.map(String)).toEqual([expect.stringContaining("is at version 16")]);
+    expect(readMeta(n3.driver.tables).clusterVersion).toBe(15);
     expect([n1.fatal, n2.fatal]).toEqual([[], []]);
   });
 });
 
 describe("below the minimum version", () => {
-  const of13: SoftwareVersion = { supported: 13, commandSince: commandSinceVersion };
+  const of14: SoftwareVersion = { supported: 14, commandSince: commandSinceVersion };
 
-  function upgradedFrom13(): DriverCluster {
-    const cluster = new DriverCluster({ software: of13 });
+  function upgradedFrom14(): DriverCluster {
+    const cluster = new DriverCluster({ software: of14 });
     for (const machine of cluster.machines) machine.restart(newer);
     cluster.tick(40);
     return cluster;
   }
 
   test("every command is rejected until the last member has published a newer version", () => {
-    const cluster = upgradedFrom13();
+    const cluster = upgradedFrom14();
     const { n1, n2, n3 } = cluster;
-    for (const machine of [n1, n2]) cluster.register(machine, 15);
+    for (const machine of [n1, n2]) cluster.register(machine, 16);
     for (const body of [make.put("k", "v"), make.renew("l1"), make.acquire("a")])
       expect(cluster.propose(n1, body)).toEqual([
-        { kind: "upgradeInProgress", needs: 14, clusterVersion: 13 },
+        { kind: "upgradeInProgress", needs: 15, clusterVersion: 14 },
       ]);
 
-    cluster.register(n3, 14);
+    cluster.register(n3, 15);
     const ends = cluster.put(n1, "k");
     cluster.tick(3);
-    expect([versionsOf(cluster), ends[0]?.kind]).toEqual([[14, 14, 14], "applied"]);
+    expect([versionsOf(cluster), ends[0]?.kind]).toEqual([[15, 15, 15], "applied"]);
   });
 
   // It applies nothing, so its own version stays where its checkpoint was.
   test("a diverged node can still request a snapshot", () => {
-    const cluster = upgradedFrom13();
+    const cluster = upgradedFrom14();
     const ends = cluster.propose(cluster.n2, { kind: "stateReport", member: "n2", hashed: null });
     cluster.tick(5);
     expect(ends).toMatchObject([{ kind: "applied" }]);
@@ -118,10 +118,10 @@ describe("below the minimum version", () => {
 
   test("a member that has published nothing allows the minimum, and no later version", () => {
     const cluster = DriverCluster.unregistered();
-    for (const machine of [cluster.n1, cluster.n2]) cluster.register(machine, 15);
-    expect(versionsOf(cluster)).toEqual([14, 14, 14]);
-    cluster.register(cluster.n3, 15);
+    for (const machine of [cluster.n1, cluster.n2]) cluster.register(machine, 16);
     expect(versionsOf(cluster)).toEqual([15, 15, 15]);
+    cluster.register(cluster.n3, 16);
+    expect(versionsOf(cluster)).toEqual([16, 16, 16]);
   });
 });
 
@@ -146,12 +146,12 @@ describe("a new leader that has not applied the entries of earlier terms", () =>
     ({ kind: "memberHello", id, instanceId: id, version, stateBytesMax: 1e9 }) as CommandBody;
 
   test("does not lower the version", () => {
-    const raised = (machine) => machine.apply({ kind: "clusterVersion", version: 15 });
+    const raised = (machine) => machine.apply({ kind: "clusterVersion", version: 16 });
     expect(wantedAfter(raised)).toEqual([undefined, undefined]);
   });
 
   test("does not raise it past an older member", () => {
-    expect(wantedAfter((machine) => machine.do(hello("n3", 13)))).toEqual([undefined, 13]);
+    expect(wantedAfter((machine) => machine.do(hello("n3", 14)))).toEqual([undefined, 14]);
   });
 });
 

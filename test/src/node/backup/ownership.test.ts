@@ -42,7 +42,7 @@ describe("a new store", () => {
     expect([...files]).toEqual(backupFiles("old", 7));
   });
 
-  test("takes over with the files that 1.3.0 reads, and its setting then acts no more", async () => {
+  test("takes over with the files that the last release reads, and its setting then acts no more", async () => {
     const files = new Set(backupFiles("old", 7));
     expect(await claimAs("new", files, "old")).toBeUndefined();
     expect([...files].slice(2)).toEqual([
@@ -50,7 +50,6 @@ describe("a new store", () => {
       "keyhold-store-new-alone",
       "keyhold-store-new-owns-5-not-old",
       "keyhold-store-new-owns-5",
-      "keyhold-store-new-outlives-old",
     ]);
     expect(await claimAs("again", files, "old")).toMatch(/already replaced.*_FROM=new\./);
     expect((await restored(files)).name, "until it has a backup").toBe(backupFiles("old", 7)[0]);

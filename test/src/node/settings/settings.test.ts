@@ -421,18 +421,6 @@ test("a node that a job's program starts ignores the variables of that job", () 
   expect(load({ env })).toEqual(load({}));
 });
 
-// The most similar names are those of the log's size and of the address to listen on.
-test.each([
-  ["KEYHOLD_BODY_BYTES_MAX", "KEYHOLD_VALUE_BYTES_MAX", "bodyBytesMax", "valueBytesMax"],
-  ["KEYHOLD_API_HOSTS", "KEYHOLD_ALLOWED_HOSTS", "apiHosts", "allowedHosts"],
-  ["KEYHOLD_ACQUIRE_HOLD_MS_MAX", "KEYHOLD_LONG_POLL_MS_MAX", "acquireHoldMsMax", "longPollMsMax"],
-  ["KEYHOLD_ETCD_FACE", "KEYHOLD_ETCD_API", "etcdFace", "etcdApi"],
-])("the error for %s suggests %s", (oldVariable, variable, oldName, name) => {
-  expect(load({ env: { [oldVariable]: "1" } }).error.message).toContain(`mean ${variable}?`);
-  const file = { configFile: "k.yaml", readText: () => `${oldName}: 1\n` };
-  expect(load(file).error.message).toContain(`mean ${name}?`);
-});
-
 test("a misspelled setting in the file is rejected by name", () => {
   expect(load({ configFile: "k.yaml", readText: () => "apiProt: 7001\n" })).toEqual({
     ok: false,
