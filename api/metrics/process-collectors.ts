@@ -1,3 +1,4 @@
+/// <reference path="./collector.d.ts" />
 import type { Registry } from "@prometheus-io/client";
 import gc from "@prometheus-io/client/lib/metrics/gc.js";
 import heapSizeAndUsed from "@prometheus-io/client/lib/metrics/heapSizeAndUsed.js";

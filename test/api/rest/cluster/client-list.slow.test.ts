@@ -420,9 +420,9 @@ describe("a caller", () => {
 
 test("an invalid field of an introduction is ignored", async () => {
   const { connect, rows } = await start();
-  await connect([], { client: "id=n1/x/1&name=a%1B%5B2J&release=1.3.0" });
+  await connect([], { client: "id=n1/x/1&name=a%1B%5B2J&release=2.0.0" });
   const [row] = await rows();
-  expect(row).toMatchObject({ id: row.connection, name: null, release: "1.3.0" });
+  expect(row).toMatchObject({ id: row.connection, name: null, release: "2.0.0" });
 });
 
 test("event streams are listed as unknown while they are open, and polls are not", async () => {
@@ -494,6 +494,7 @@ describe("other members", () => {
     ...{ id, connection: `n2/${id}`, name: null, release: null, node: "n2", transport: "socket" },
     ...{
       connectedAtMs: 1,
+      startedAtMs: 1,
       prefixes: ["shop/"],
       keys: [],
       state: "current",
@@ -504,7 +505,7 @@ describe("other members", () => {
   });
   const pageOf = (api: TestApi, more = {}) => ({
     ...{ storeId: api.service.position().storeId, node: "n2", revision: 1 },
-    ...{ items: [rowOf("x")], cursor: null, missing: [], ...more },
+    ...{ items: [rowOf("x")], departed: [], cursor: null, missing: [], ...more },
   });
 
   test("are named with the reason if their clients are missing", async () => {
