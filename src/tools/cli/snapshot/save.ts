@@ -11,15 +11,15 @@ import {
 import { encryptStream } from "../../../node/security/encrypted-stream.ts";
 import { syncPath } from "../../../node/storage/durable-writes.ts";
 import { tlsOf } from "../cluster/connection.ts";
-import { onCluster } from "../cluster/session.ts";
-import { exitCodes } from "../terminal/exit-codes.ts";
+import type { Session } from "../cluster/session.ts";
+import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
 import { fail, failWith, say } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 import { fetchSnapshot } from "./download.ts";
 import { type KeyFlags, masterKeysOf } from "./flags.ts";
 import { removeOnSignal } from "./remove-on-signal.ts";
 
-type SaveFlags = KeyFlags & {
+export type SaveFlags = KeyFlags & {
   readonly stale?: true;
   readonly keysOnly?: true;
   readonly timeout: number;
@@ -29,7 +29,10 @@ type SaveFlags = KeyFlags & {
  * Verifies the snapshot while downloading it, and gives the file its name only once it is complete
  * and synced.
  */
-export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, flags }, file) => {
+export async function save(
+  { client, connection, flags }: Session<SaveFlags>,
+  file: string,
+): Promise<Exit> {
   const isPiped = file === "-";
   if (isPiped && process.stdout.isTTY)
     return fail("usage", "standard output is a terminal; redirect it, or name a file");
@@ -87,7 +90,7 @@ export const save = onCluster<SaveFlags, [string]>(async ({ client, connection, 
   } finally {
     cancelRemoval?.();
   }
-});
+}
 
 class KeyNeeded extends Error {
   override readonly name = "KeyNeeded";

@@ -15,17 +15,11 @@ test.runIf(canTrace)(
       response.setHeader("connection", "close").end(snapshotOf(newStore()).join("")),
     );
     await once(server.listen(0, "127.0.0.1"), "listening");
-    const { exitCode } = process;
-    onTestFinished(() => {
-      process.exitCode = exitCode;
-      server.close();
-      vi.unstubAllEnvs();
-    });
-    vi.stubEnv("XDG_CONFIG_HOME", root);
-    const flags = { endpoints: [`http://127.0.0.1:${server.address().port}`], timeout: 60_000 };
+    onTestFinished(() => void server.close());
+    const connection = { endpoints: [`http://127.0.0.1:${server.address().port}`] };
     const steps = await traceFiles(root, async (note) => {
       using _ = vi.spyOn(console, "error").mockImplementation(() => note("report"));
-      await save(join(root, "saved"), flags, { parent: null, opts: () => flags });
+      await save({ connection, flags: { timeout: 60_000 } }, join(root, "saved"));
     });
     expect(steps).toEqual([...replacing("saved", `saved.${process.pid}.part`), "report"]);
   },

@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Command } from "commander";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../../../../src/core/machine/versions.ts";
+import { Command } from "../../../../src/tools/cli/command.ts";
 import { reportsOf } from "../../../../src/tools/cli/notify/notifications.ts";
 import { slackMessage } from "../../../../src/tools/cli/notify/slack.ts";
 import { subcommands } from "../../../../src/tools/cli/subcommands.ts";

@@ -1,9 +1,9 @@
 import { inspect } from "node:util";
-import { Command } from "commander";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, unwrap } from "../../../../openapi/client/index.ts";
 import { createTestCluster } from "../../../../src/server/test-cluster.ts";
 import { addConnectionFlags } from "../../../../src/tools/cli/cluster/connection-flags.ts";
+import { Command } from "../../../../src/tools/cli/command.ts";
 import { subcommands } from "../../../../src/tools/cli/subcommands.ts";
 import { checkRepeatedFlags } from "../../../../src/tools/cli/terminal/repeated-flags.ts";
 import { startGuardedApi } from "../../../kit/api/guarded-api.ts";

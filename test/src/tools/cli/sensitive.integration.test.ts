@@ -5,11 +5,11 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Command } from "commander";
 import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../../../../src/core/machine/versions.ts";
+import { Command } from "../../../../src/tools/cli/command.ts";
 import { subcommands } from "../../../../src/tools/cli/subcommands.ts";
 import { formats } from "../../../../src/tools/cli/terminal/output.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
