@@ -13,8 +13,8 @@ import { mergeOf, sendMerge } from "../../shared/changes/merge.ts";
 import { maskingFor } from "../cluster/masking.ts";
 import { sayIfOnLease } from "../cluster/notices.ts";
 import type { Session } from "../cluster/session.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { confirm, fail, failWith, say } from "../terminal/messages.ts";
+import { fail, failWith } from "../terminal/command-error.ts";
+import { confirm, say } from "../terminal/messages.ts";
 import { sayBlocks } from "../terminal/output.ts";
 import { commandLine, printable } from "../terminal/text.ts";
 import { amendmentLines, linesOf, mergeConflictLines, nextSteps } from "./display.ts";
@@ -42,19 +42,17 @@ export async function decide(
   session: Session<DecideFlags>,
   action: Action,
   { id, revision }: { readonly id: number; readonly revision: number | undefined },
-): Promise<Exit> {
+): Promise<void> {
   const { client, flags, print } = session;
   const { past, adopts } = actions[action];
   const given = revision === undefined ? undefined : { revision, seen: flags.seen ?? [] };
   const reviewed = given ?? (adopts ? await reviewOnTerminal(session, action, id) : undefined);
-  if (typeof reviewed === "string") return reviewed;
   const isCurrent = (record: ChangeRecord) =>
     reviewed === undefined ||
     (record.revision === reviewed.revision && (!adopts || hasSeenAll(record, reviewed.seen)));
 
   const record = await findPending(client, id);
-  if (typeof record === "string") return record;
-  if (reviewed && !isCurrent(record)) return showWhatChanged(session, record, reviewed);
+  if (reviewed && !isCurrent(record)) return failAsChanged(session, record, reviewed);
   const merge = action === "refresh" ? mergeOf(record) : undefined;
   if (merge?.conflicts.length) {
     await sayBlocks([
@@ -62,15 +60,14 @@ export async function decide(
       ...nextSteps(record),
       "",
     ]);
-    return fail("conflict", `change request ${id}: nothing was merged, because of these conflicts`);
+    fail("conflict", `change request ${id}: nothing was merged, because of these conflicts`);
   }
   const done = await (action === "refresh"
     ? sendMerge(client, mergeOf(record))
     : send(client, action, record, flags.comment));
   if (!done.ok && done.error.code === "revision_mismatch" && reviewed) {
     const later = await findPending(client, id);
-    if (typeof later === "string") return later;
-    if (!isCurrent(later)) return showWhatChanged(session, later, reviewed);
+    if (!isCurrent(later)) return failAsChanged(session, later, reviewed);
   }
   if (!done.ok) {
     // The node's detail is about a direct write, and advises a proposal.
@@ -80,10 +77,10 @@ export async function decide(
         record.proposer === null
           ? "it was proposed without authentication, which approval requires"
           : `it was proposed by ${record.proposer}`;
-      return failWith(`change request ${id}`, { ...done.error, detail }, hint);
+      failWith(`change request ${id}`, { ...done.error, detail }, hint);
     }
     const hint = done.error.code === "permission_denied" ? decidersOf(record) : undefined;
-    return failWith(`change request ${id}`, done.error, hint);
+    failWith(`change request ${id}`, done.error, hint);
   }
 
   if (adopts) for (const warning of record.warnings) say(`Warning: ${warning}`);
@@ -91,7 +88,6 @@ export async function decide(
   await print({ data: done.value, raw: String(done.value.revision), human });
   if (action === "approve" && record.rollout !== undefined)
     for (const { key } of record.changes) await sayIfOnLease(client, key);
-  return "ok";
 }
 
 function send(
@@ -121,14 +117,13 @@ async function reviewOnTerminal(
   session: Session<DecideFlags>,
   action: Action,
   id: number,
-): Promise<Reviewed | Exit> {
+): Promise<Reviewed> {
   if (!process.stdin.isTTY || !process.stderr.isTTY || session.flags.seen !== undefined)
-    return fail(
+    fail(
       "usage",
       `pass the revision that you reviewed. This prints the whole command: ${commandLine("request show", [String(id)])}`,
     );
   const record = await findPending(session.client, id);
-  if (typeof record === "string") return record;
   const shown = action === "refresh" ? mergeOf(record).request : record;
   await sayBlocks([...linesOf(shown, await maskingOf(session)), ""]);
   const seen = movedKeys(record);
@@ -136,15 +131,15 @@ async function reviewOnTerminal(
     action === "refresh"
       ? `Propose these changes to the current values?`
       : `Approve change request ${id}${seen.length > 0 ? ", and overwrite the later changes" : ""}?`;
-  if (!(await confirm(question))) return fail("failed", `nothing was ${actions[action].past}`);
+  if (!(await confirm(question))) fail("failed", `nothing was ${actions[action].past}`);
   return { revision: record.revision, seen };
 }
 
-async function showWhatChanged(
+async function failAsChanged(
   session: Session<DecideFlags>,
   record: ChangeRecord,
   reviewed: Reviewed,
-): Promise<Exit> {
+): Promise<never> {
   const show = await maskingOf(session);
   const isAmended = record.revision !== reviewed.revision;
   const earlier = isAmended ? await stagedAt(session.client, record.id, reviewed.revision) : [];
@@ -162,7 +157,7 @@ async function showWhatChanged(
   const cause = isAmended
     ? `it is at revision ${record.revision}, not ${reviewed.revision}`
     : "its keys are not as you reviewed them";
-  return fail(
+  fail(
     "conflict",
     `change request ${record.id}: nothing was done, because ${cause} (revision_mismatch)`,
   );

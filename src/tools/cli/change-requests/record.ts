@@ -2,18 +2,15 @@
 import type { ChangeRecord, KeyholdClient } from "../../../../openapi/client/index.ts";
 import { stagedRoot } from "../../../core/machine/rule-keys.ts";
 import { versionAt } from "../../shared/changes/version-at.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, failWith } from "../terminal/messages.ts";
+import { fail, must } from "../terminal/command-error.ts";
 
 export type RecordedChange = ChangeRecord["changes"][number];
 export type RecordedVersion = RecordedChange["proposed"];
 
-/** The request as it is now, or the exit code after an error that has been printed. */
-export async function findRecord(client: KeyholdClient, id: number): Promise<ChangeRecord | Exit> {
-  const read = await client.config.requests.get(id);
-  if (!read.ok) return failWith(`change request ${id}`, read.error);
+export async function findRecord(client: KeyholdClient, id: number): Promise<ChangeRecord> {
+  const read = must(`change request ${id}`, await client.config.requests.get(id));
   const changes: RecordedChange[] = [];
-  for (const change of read.value.changes) {
+  for (const change of read.changes) {
     const { key, proposed, base, movedTo } = change;
     changes.push({
       ...change,
@@ -22,15 +19,15 @@ export async function findRecord(client: KeyholdClient, id: number): Promise<Cha
       ...(movedTo && { movedTo: await withValue(client, key, movedTo) }),
     });
   }
-  return { ...read.value, changes };
+  return { ...read, changes };
 }
 
 /** As `findRecord`, but a request that has been decided is an error. */
-export async function findPending(client: KeyholdClient, id: number): Promise<ChangeRecord | Exit> {
+export async function findPending(client: KeyholdClient, id: number): Promise<ChangeRecord> {
   const record = await findRecord(client, id);
-  if (typeof record === "string" || record.state === "pending") return record;
+  if (record.state === "pending") return record;
   const { state, decidedBy, reason } = record;
-  return fail(
+  fail(
     "notFound",
     `change request ${id} is not pending: it was ${state}${decidedBy ? ` by ${decidedBy}` : ""}${reason ? ` (${reason})` : ""}`,
   );

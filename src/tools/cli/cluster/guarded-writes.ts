@@ -3,8 +3,8 @@ import { Option } from "commander";
 import type { Guard, KeyholdClient, PutOptions } from "../../../../openapi/client/index.ts";
 import { defined } from "../../../../openapi/client/options.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
+import type { Failure } from "../terminal/failure.ts";
 import { guard } from "../terminal/flag-values.ts";
-import type { Failure } from "../terminal/messages.ts";
 
 type Guarded = { readonly guards?: readonly Guard[] };
 type Put = Guarded & Pick<PutOptions, "expect" | "contentType" | "leaseId" | "comment">;

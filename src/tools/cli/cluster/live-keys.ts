@@ -11,7 +11,8 @@ import { watchResolved } from "../../../../openapi/client/live/resolved-watch.ts
 import { StoreGuard } from "../../../../openapi/client/live/store-guard.ts";
 import { compareKeys } from "../../../core/machine/state/tables.ts";
 import { TimeLimit } from "../../../node/system/time-limit.ts";
-import { type Failure, say } from "../terminal/messages.ts";
+import type { Failure } from "../terminal/failure.ts";
+import { say } from "../terminal/messages.ts";
 import { noticeWatchFailure, noticeWatchStatus } from "../terminal/retry-notices.ts";
 import type { KeyReports } from "./key-reports.ts";
 

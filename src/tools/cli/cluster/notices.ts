@@ -9,8 +9,8 @@ import {
   lostProtection,
   rulesLeftBehind,
 } from "../../shared/notices/rules-left-behind.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, failWith, say } from "../terminal/messages.ts";
+import { fail, must } from "../terminal/command-error.ts";
+import { say } from "../terminal/messages.ts";
 
 export async function sayKeptLeases(
   client: KeyholdClient,
@@ -42,17 +42,15 @@ export async function rejectLostProtection(
   client: KeyholdClient,
   copies: readonly CopiedKey[],
   options: { readonly moves: boolean; readonly canExclude?: true },
-): Promise<Exit | undefined> {
-  const lost = await lostProtection(client, copies, options);
-  if (!lost.ok) return failWith("reading the policies", lost.error);
-  if (lost.value === undefined) return undefined;
+): Promise<void> {
+  const lost = must("reading the policies", await lostProtection(client, copies, options));
   const how = options.canExclude ? " with --exclude" : "";
-  return fail("usage", `nothing was written. ${lost.value}${how}`);
+  if (lost !== undefined) fail("usage", `nothing was written. ${lost}${how}`);
 }
 
 /** The node would accept these writes, because they name the revisions that they replace. */
-export function failWeakening(weakened: readonly string[], alternative = ""): Exit {
-  return fail(
+export function failWeakening(weakened: readonly string[], alternative = ""): never {
+  fail(
     "usage",
     `nothing was written: that would remove ${weakened.join(", ")}. To change or remove single rules, use \`keyhold policy update\`${alternative}`,
   );

@@ -1,7 +1,7 @@
 import type { KeyholdClient } from "../../../../openapi/client/index.ts";
 import { ok, type Result } from "../../../core/base/result.ts";
 import type { Permits } from "../../shared/changes/predict.ts";
-import type { Failure } from "../terminal/messages.ts";
+import type { Failure } from "../terminal/failure.ts";
 
 /** Reads what the caller may do with keys. */
 export async function readPermits(client: KeyholdClient): Promise<Result<Permits, Failure>> {

@@ -1,7 +1,7 @@
 /** How the CLI reaches the identity provider: directly, or through a node that adds the secret. */
 
 import { messageOf } from "../../../core/base/assert.ts";
-import { err, ok, type Result } from "../../../core/base/result.ts";
+import type { Result } from "../../../core/base/result.ts";
 import {
   type Login,
   providerTimeoutMs,
@@ -13,20 +13,18 @@ import {
 import { parseProvider, type SignOnSettings } from "../../../node/security/jwt/sign-on-settings.ts";
 import { fetchOutgoing, requestText } from "../../../node/system/http-client.ts";
 import { timeLimitSignal } from "../../../node/system/time-limit.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
+import { fail, valid } from "../terminal/command-error.ts";
 import { type Connection, tlsOf } from "./connection.ts";
 
 /** `send` takes a path of the node that has these settings. */
 type SignOnNode = { readonly settings: SignOnSettings; readonly send: Send };
-type Failure = { readonly exit: Exit; readonly message: string };
 
 /** Asks all nodes at once, so that a silent one costs no time, and returns the first that works. */
 export async function findSignOn(
   connection: Connection,
   signal: AbortSignal = timeLimitSignal(providerTimeoutMs),
-): Promise<Result<SignOnNode, Failure>> {
-  const tls = tlsOf(connection);
-  if (!tls.ok) return err({ exit: "usage", message: tls.error });
+): Promise<SignOnNode> {
+  const tls = valid(tlsOf(connection));
   const found = new AbortController();
   let isOff = false;
   const query = async (endpoint: string): Promise<SignOnNode> => {
@@ -37,7 +35,7 @@ export async function findSignOn(
         headers: Object.fromEntries(new Headers(init.headers)),
         ...(init.body && { body: String(init.body) }),
         ...(init.signal && { signal: init.signal }),
-        tls: tls.value,
+        tls,
         timeoutMs: providerTimeoutMs,
         bytesMax: 512 * 1024,
       });
@@ -56,17 +54,17 @@ export async function findSignOn(
   };
 
   try {
-    return ok(await Promise.any((connection.privateEndpoints ?? connection.endpoints).map(query)));
+    return await Promise.any((connection.privateEndpoints ?? connection.endpoints).map(query));
   } catch (error) {
     if (isOff) {
       const message =
         "the cluster has no single sign-on. If it requires authentication, pass a token or @FILE with --token, KEYHOLD_TOKEN or `keyhold context set --token`; `keyhold whoami` shows whether you need one. To set up sign-on, see KEYHOLD_OIDC_SCOPES";
-      return err({ exit: "usage", message });
+      fail("usage", message);
     }
     const failures = (error as AggregateError).errors.map(
       (each, i) => `${connection.endpoints[i]}: ${messageOf(each)}`,
     );
-    return err({ exit: "unavailable", message: `no node offers sign-on: ${failures.join("; ")}` });
+    fail("unavailable", `no node offers sign-on: ${failures.join("; ")}`);
   } finally {
     found.abort();
   }
@@ -81,8 +79,7 @@ export function senderFor(
   if (requiresRelay !== true) return fetchOutgoing;
   return throughNode(endpoint, async (path, init) => {
     const node = await findSignOn(connection, init.signal ?? undefined);
-    if (!node.ok) throw new Error(node.error.message);
-    return node.value.send(path, init);
+    return node.send(path, init);
   });
 }
 

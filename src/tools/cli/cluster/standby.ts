@@ -2,7 +2,6 @@
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Hold, KeyholdClient } from "../../../../openapi/client/index.ts";
-import { ok, type Result } from "../../../core/base/result.ts";
 
 export type StandbyOptions = {
   readonly client: KeyholdClient;
@@ -13,28 +12,28 @@ export type StandbyOptions = {
   readonly say: (line: string) => void;
 };
 
-type Role<Failure> = {
+type Role = {
   /** What messages call one copy. */
   readonly noun: string;
   readonly lock: string;
   /** Resolves when this copy may compete for the lock. */
-  readonly untilReady?: () => Promise<Result<void, Failure>>;
+  readonly untilReady?: () => Promise<void>;
   /** Runs while this copy holds the lock. `over` aborts when it must stop. */
-  readonly work: (hold: Hold, over: AbortSignal) => Promise<Result<void, Failure>>;
+  readonly work: (hold: Hold, over: AbortSignal) => Promise<void>;
 };
 
 const waitMs = 3_600_000;
 
 /** Runs `work` whenever this copy holds the lock, until `signal` aborts or the role fails. */
-export async function whileElected<Failure>(
+export async function whileElected(
   { client, ttlMs, signal, say }: StandbyOptions,
-  { noun, lock, untilReady, work }: Role<Failure>,
-): Promise<Result<void, Failure>> {
+  { noun, lock, untilReady, work }: Role,
+): Promise<void> {
   const owner = `${noun} on ${hostname()}, process ${process.pid}`;
   let lastLogged = "";
   while (!signal.aborted) {
-    const ready = (await untilReady?.()) ?? ok(undefined);
-    if (!ready.ok || signal.aborted) return ready;
+    await untilReady?.();
+    if (signal.aborted) return;
 
     let acquired = await client.locks.acquire(lock, { ttlMs, owner, signal });
     if (!acquired.ok && acquired.error.code === "lock_held") {
@@ -53,13 +52,16 @@ export async function whileElected<Failure>(
 
     lastLogged = "";
     const hold = acquired.value;
-    const ended = await work(hold, AbortSignal.any([signal, hold.signal]));
-    if (hold.signal.aborted && !signal.aborted)
-      say(`Lost the ${noun}'s lock. Another ${noun} may take over: ${hold.signal.reason.message}`);
-    await hold.release();
-    if (!ended.ok) return ended;
+    try {
+      await work(hold, AbortSignal.any([signal, hold.signal]));
+    } finally {
+      if (hold.signal.aborted && !signal.aborted)
+        say(
+          `Lost the ${noun}'s lock. Another ${noun} may take over: ${hold.signal.reason.message}`,
+        );
+      await hold.release();
+    }
   }
-  return ok(undefined);
 }
 
 /** Resolves after `ms`, or as soon as `signal` aborts. */

@@ -8,6 +8,7 @@ import { at } from "../../../core/base/assert.ts";
 import { defaultEndpoints, resolveConnection } from "../cluster/connection.ts";
 import { noContext } from "../cluster/contexts.ts";
 import { describeTakenPort, isPortFree } from "../server/ports.ts";
+import { CommandError, fail } from "../terminal/command-error.ts";
 import { endEchoedLine, say } from "../terminal/messages.ts";
 import { paragraph, writeLines } from "../terminal/output.ts";
 import { plural, shellWord } from "../terminal/text.ts";
@@ -37,20 +38,17 @@ export type DevOptions = {
   readonly isTls: boolean;
 };
 
-/** Resolves with the exit code once every node has exited, after a signal or a failed start. */
-export async function runDev(options: DevOptions): Promise<number> {
+/** Settles once every node has exited, after a signal or a failed start. */
+export async function runDev(options: DevOptions): Promise<void> {
   const plans = planNodes(options);
   const otherData = devDataAdvice(options.dataDir, plans);
-  if (otherData !== undefined) {
-    say(`keyhold: ${otherData}`);
-    return 2;
-  }
+  if (otherData !== undefined) fail("usage", otherData);
   for (const port of plans.flatMap((plan) => [plan.apiPort, plan.peerPort])) {
     if (await isPortFree(host, port)) continue;
-    say(
-      `keyhold: ${describeTakenPort(port)}. Stop that process, or start a new cluster on other ports with --base-port (now ${options.basePort}) and --data-dir (make run BASE_PORT=8000 DATA=/tmp/keyhold)`,
+    fail(
+      "failed",
+      `${describeTakenPort(port)}. Stop that process, or start a new cluster on other ports with --base-port (now ${options.basePort}) and --data-dir (make run BASE_PORT=8000 DATA=/tmp/keyhold)`,
     );
-    return 1;
   }
   const stop = stopSignal();
   const log = new DevLog(options);
@@ -69,9 +67,9 @@ export async function runDev(options: DevOptions): Promise<number> {
     const failure = await untilReady(nodes, stop);
     if (failure !== undefined || stop.aborted) log.endStart({ isReady: false });
     if (failure !== undefined) {
-      say(`keyhold: ${failure}. See its log above for the cause`);
       resumeHint = "";
-      return 1;
+      // It refers to the log above it, to which the other nodes add while they stop.
+      throw new CommandError("failed", `${failure}. See its log above for the cause`).print();
     }
     if (!stop.aborted) {
       const tookMs = Date.now() - started;
@@ -84,7 +82,6 @@ export async function runDev(options: DevOptions): Promise<number> {
       log.endStart({ isReady: true });
       await Promise.all(nodes.map((node) => supervise(node, stop)));
     }
-    return 0;
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));
     writeLines(

@@ -6,8 +6,8 @@ import { ok } from "../../../core/base/result.ts";
 import { pendingAmong, proposeRest } from "../../shared/changes/change-requests.ts";
 import { isPartial, type LeftOut, whyLeftOut } from "../../shared/changes/left-out.ts";
 import type { Session } from "../cluster/session.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, failWith, say } from "../terminal/messages.ts";
+import { fail, must } from "../terminal/command-error.ts";
+import { say } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 import { proposedText } from "./propose.ts";
 
@@ -22,12 +22,12 @@ export function sayLeftOut(leftOut: readonly LeftOut[]): void {
   for (const one of leftOut) say(`Left out ${one.key}: ${whyLeftOut(one)}.`);
 }
 
-/** The exit code after `count` keys were written or proposed, or would have been. */
-export function exitAfter(count: number, leftOut: readonly LeftOut[]): Exit {
-  if (!isPartial(leftOut)) return "ok";
-  if (count === 0) return fail("conflict", "nothing to do: every key that differs was left out");
+/** Call it after `count` keys were written or proposed, or would have been. */
+export function failIfPartial(count: number, leftOut: readonly LeftOut[]): void {
+  if (!isPartial(leftOut)) return;
+  if (count === 0) fail("conflict", "nothing to do: every key that differs was left out");
   const missing = leftOut.filter(({ reason }) => reason !== "excluded").length;
-  return fail("partial", `the result is partial: it lacks ${missing} of ${count + missing} keys`);
+  fail("partial", `the result is partial: it lacks ${missing} of ${count + missing} keys`);
 }
 
 /** Proposes `changes` as one request, and reports which keys are in it and which are not. */
@@ -35,7 +35,7 @@ export async function proposeAndReport(
   { client, flags, print }: Session<{ readonly dryRun?: true }>,
   changes: readonly ProposedChange[],
   options: { readonly comment: string | undefined; readonly leftOut: readonly LeftOut[] },
-): Promise<Exit> {
+): Promise<void> {
   const { comment } = options;
   const predict = async () => {
     const keys = changes.map(({ key }) => key);
@@ -43,12 +43,12 @@ export async function proposeAndReport(
     if (!found.ok) return found;
     return ok({ request: undefined, leftOut: [...options.leftOut, ...found.value] });
   };
-  const done = await (flags.dryRun
-    ? predict()
-    : proposeRest(client, changes, { leftOut: options.leftOut, ...defined({ comment }) }));
-  if (!done.ok) return failWith("proposing the changes", done.error);
-
-  const { request, leftOut } = done.value;
+  const { request, leftOut } = must(
+    "proposing the changes",
+    await (flags.dryRun
+      ? predict()
+      : proposeRest(client, changes, { leftOut: options.leftOut, ...defined({ comment }) })),
+  );
   const keys = changes
     .map(({ key }) => key)
     .filter((key) => !leftOut.some((one) => one.reason === "pending" && one.key === key));
@@ -65,5 +65,5 @@ export async function proposeAndReport(
     raw: flags.dryRun ? keys.join("\n") : String(request?.id ?? ""),
     human: [...keys, summary],
   });
-  return exitAfter(keys.length, leftOut);
+  failIfPartial(keys.length, leftOut);
 }

@@ -2,6 +2,7 @@
 import { Option } from "commander";
 import type {
   Expectation,
+  KeyholdClient,
   ProposedChange,
   ProposeOptions,
   Transaction,
@@ -10,9 +11,10 @@ import { defined } from "../../../../openapi/client/options.ts";
 import { transactionWritesMax } from "../../../core/machine/limits.ts";
 import { findPending } from "../change-requests/record.ts";
 import type { Session } from "../cluster/session.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
+import { fail, must } from "../terminal/command-error.ts";
 import { revision } from "../terminal/flag-values.ts";
-import { fail, failWith, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
+import type { Report } from "../terminal/output.ts";
 import { commandLine, plural } from "../terminal/text.ts";
 
 export type ProposeFlags = {
@@ -34,17 +36,16 @@ export function dropRolloutOption(): Option {
   return new Option("--drop-rollout", "with --amend, remove the rollout that the request proposes");
 }
 
-/** Proposes or amends a request, and prints how to review it. */
+/** Proposes or amends a request. The report says how to review it. */
 export async function propose(
-  { client, print }: Pick<Session<unknown>, "client" | "print">,
+  client: KeyholdClient,
   changes: readonly ProposedChange[],
   { amend, dropRollout, comment, rollout }: ProposeFlags & Pick<ProposeOptions, "rollout">,
-): Promise<Exit> {
+): Promise<Report> {
   const earlier = amend === undefined ? undefined : await findPending(client, amend);
-  if (typeof earlier === "string") return earlier;
   const kept = dropRollout || rollout !== undefined ? undefined : earlier?.rollout;
   if (kept !== undefined && (changes.length > 1 || changes.some((one) => "delete" in one)))
-    return fail(
+    fail(
       "usage",
       `change request ${amend} proposes a rollout, which needs exactly one new value. To make the changes at once instead, add --drop-rollout`,
     );
@@ -53,14 +54,16 @@ export async function propose(
       comment ?? earlier?.comment ?? earlier?.changes[0]?.proposed.entry?.comment ?? undefined,
     rollout,
   });
-  const done = await (earlier === undefined
-    ? client.config.requests.propose(changes, options)
-    : client.config.requests.amend(earlier, changes, {
-        ...options,
-        keepRollout: kept !== undefined,
-      }));
-  if (!done.ok) return failWith("proposing the changes", done.error);
-  const { id, warnings } = done.value;
+  const done = must(
+    "proposing the changes",
+    await (earlier === undefined
+      ? client.config.requests.propose(changes, options)
+      : client.config.requests.amend(earlier, changes, {
+          ...options,
+          keepRollout: kept !== undefined,
+        })),
+  );
+  const { id, warnings } = done;
   if (kept !== undefined) say("Kept the proposed rollout. To remove it, add --drop-rollout.");
   const [from, to] = [earlier?.changes[0]?.key, changes[0]?.key];
   if (kept !== undefined && from !== undefined && from !== to)
@@ -70,8 +73,7 @@ export async function propose(
       say(`Warning: ${key} changed after the proposal. The amendment replaces its current value.`);
   for (const warning of warnings) say(`Warning: ${warning}`);
   const human = proposedText(earlier ? "amended" : "proposed", id);
-  await print({ data: done.value, raw: String(id), human });
-  return "ok";
+  return { data: done, raw: String(id), human };
 }
 
 export function proposedText(verb: string, id: number): string {
@@ -83,11 +85,11 @@ export function proposedText(verb: string, id: number): string {
 export async function proposeTransaction(
   session: Session<ProposeFlags>,
   { conditions = [], writes = [] }: Transaction,
-): Promise<Exit> {
+): Promise<Report> {
   const expected = new Map<string, Expectation>();
   for (const one of conditions) {
     if (!("expect" in one) || expected.has(one.key) || !writes.some(({ key }) => key === one.key))
-      return fail(
+      fail(
         "usage",
         "this cannot be proposed: a change request can only have one condition on each key that it changes",
       );
@@ -95,7 +97,7 @@ export async function proposeTransaction(
   }
   const leased = writes.find((write) => "leaseId" in write);
   if (leased !== undefined)
-    return fail(
+    fail(
       "usage",
       `this cannot be proposed: ${leased.key} would be on a lease, whose end deletes it without approval`,
     );
@@ -103,11 +105,11 @@ export async function proposeTransaction(
     ...write,
     ...defined({ expect: expected.get(write.key) }),
   }));
-  return propose(session, changes, session.flags);
+  return propose(session.client, changes, session.flags);
 }
 
-export function failTooLarge(keys: number): Exit {
-  return fail(
+export function failTooLarge(keys: number): never {
+  fail(
     "usage",
     `${sizeLimit} This one has ${plural(keys, "key")}. Propose parts that are each safe alone, such as longer prefixes`,
   );

@@ -4,30 +4,19 @@ import type { KeyholdClient, Result } from "../../../../openapi/client/index.ts"
 import type { Step } from "../../shared/changes/plan.ts";
 import type { Groups } from "../../shared/changes/transactions.ts";
 import { expectationOf, transactionOf, writeOf } from "../../shared/changes/writes.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import {
-  type Failure,
-  fail,
-  failWith,
-  say,
-  showProgress,
-  supportsColor,
-} from "../terminal/messages.ts";
+import { fail, failWith } from "../terminal/command-error.ts";
+import type { Failure } from "../terminal/failure.ts";
+import { say, showProgress, supportsColor } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 
 const inFlightMax = 4;
 const progressEveryMs = 5_000;
 
-/** How the writes ended, and the revision at which each key was written. */
-export type Written = {
-  readonly exit: Exit | number;
-  readonly revisions: ReadonlyMap<string, number>;
-};
-
 type Stopped = { readonly subject: string; readonly error: Failure | "changed" };
 type Writer = {
   readonly client: KeyholdClient;
   readonly comment: string | undefined;
+  /** Receives the revision of each key that is written, also if a later write fails. */
   readonly revisions: Map<string, number>;
 };
 
@@ -35,12 +24,8 @@ type Writer = {
  * Writes the steps with compare-and-set, and reports the outcome. Stops at the first failure, or at
  * SIGINT or SIGTERM.
  */
-export async function writeSteps(
-  client: KeyholdClient,
-  groups: Groups,
-  comment: string | undefined,
-): Promise<Written> {
-  const revisions = new Map<string, number>();
+export async function writeSteps(writer: Writer, groups: Groups): Promise<void> {
+  const { revisions } = writer;
   const steps = groups.flat();
   const signal = groups.length > 1 ? firstSignal() : () => undefined;
   if (groups.length > 1)
@@ -52,7 +37,7 @@ export async function writeSteps(
   const work = async (queue: Iterable<readonly Step[]>) => {
     for (const group of queue) {
       if (stopped !== undefined || signal() !== undefined) return;
-      const failure = await writeGroup({ client, comment, revisions }, group);
+      const failure = await writeGroup(writer, group);
       stopped ??= failure;
       progress(revisions.size);
     }
@@ -64,7 +49,7 @@ export async function writeSteps(
     await Promise.all(Array.from({ length: hasRules ? 1 : inFlightMax }, () => work(queue)));
   }
   progress(steps.length);
-  return { revisions, exit: report(steps.length, revisions, stopped ?? signal()) };
+  report(steps.length, revisions, stopped ?? signal());
 }
 
 /**
@@ -81,9 +66,9 @@ function stagesOf(groups: Groups): readonly Groups[] {
 
 function report(
   total: number,
-  revisions: Written["revisions"],
+  revisions: ReadonlyMap<string, number>,
   stopped: Stopped | NodeJS.Signals | undefined,
-): Exit | number {
+): void {
   if (stopped === undefined || revisions.size === total) {
     const all = [...new Set(revisions.values())];
     const keys = plural(total, "key");
@@ -91,17 +76,17 @@ function report(
       say(
         `${keys} written ${all.length === 1 ? `at revision ${all[0]}` : `in ${all.length} transactions`}.`,
       );
-    return "ok";
+    return;
   }
   if (revisions.size > 0 || typeof stopped === "string") {
     say(
       `${revisions.size} of ${total} changes were written. Run the same command again to write the rest.`,
     );
   }
-  if (typeof stopped === "string") return 128 + constants.signals[stopped];
-  if (stopped.error !== "changed") return failWith(stopped.subject, stopped.error);
+  if (typeof stopped === "string") fail(128 + constants.signals[stopped], "");
+  if (stopped.error !== "changed") failWith(stopped.subject, stopped.error);
   const nothing = revisions.size === 0 ? "nothing was written: " : "";
-  return fail(
+  fail(
     "conflict",
     `${nothing}another client changed ${stopped.subject} during this command. Run it again`,
   );

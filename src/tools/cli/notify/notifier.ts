@@ -6,6 +6,7 @@ import type { EventsItem, Hold, WatchItem } from "../../../../openapi/client/ind
 import { err, ok, type Result } from "../../../core/base/result.ts";
 import { stagedRoot } from "../../../core/machine/rule-keys.ts";
 import { type StandbyOptions, whileElected } from "../cluster/standby.ts";
+import { fail } from "../terminal/command-error.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
 import { type Coverage, coverageOf } from "./coverage.ts";
 import { type DatedReport, Delivery, type DeliveryOptions } from "./delivery.ts";
@@ -35,17 +36,16 @@ const burst = { quietMs: 100, durationMsMax: 1_000, reportsMax: 200 };
  */
 const quietRevisionsMax = 1_000;
 
-/** Runs until `signal` aborts, or fails with a message if the checkpoint is invalid. */
-export function runNotifier(options: NotifierOptions): Promise<Result<void, string>> {
+/** Runs until `signal` aborts, or fails if the checkpoint is invalid. */
+export function runNotifier(options: NotifierOptions): Promise<void> {
   let last: Checkpoint | undefined;
   return whileElected(options, {
     noun: "notifier",
     lock: root + options.name,
     work: async (hold, over) => {
       const sender = new Sender(options, hold, over);
-      const ended = await sender.run(last);
+      await sender.run(last);
       last = sender.saved ?? last;
-      return ended;
     },
   });
 }
@@ -73,14 +73,14 @@ class Sender {
   }
 
   /** `last` is this process's last checkpoint, which reveals a store that has lost the key. */
-  async run(last: Checkpoint | undefined): Promise<Result<void, string>> {
+  async run(last: Checkpoint | undefined): Promise<void> {
     const { name: key, storeId } = this.#hold;
     const page = await this.#retry("read the checkpoint", () => this.#readCheckpoint());
-    if (page === undefined) return ok(undefined);
+    if (page === undefined) return;
     const stored = page.items.find((item) => item.key === key);
     const start = stored ? stored.value : (last ?? { storeId, revision: page.revision });
     if (!isCheckpoint(start) || (start.storeId === storeId && start.revision > page.revision))
-      return err(`${key} is not a valid checkpoint. Delete it to start with the next change`);
+      fail("conflict", `${key} is not a valid checkpoint. Delete it to start with the next change`);
 
     if (start.storeId === storeId) {
       this.#revision = start.revision;
@@ -90,7 +90,6 @@ class Sender {
     } else this.#missed = { reason: "store_changed", afterRevision: start.revision };
 
     await this.#retry("watch", () => this.#follow());
-    return ok(undefined);
   }
 
   /** Unlike a get, a list also returns the store's revision if the key does not exist. */

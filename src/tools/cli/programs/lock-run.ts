@@ -22,8 +22,10 @@ import { defined } from "../../../../openapi/client/options.ts";
 import { formatDuration } from "../../../core/base/units.ts";
 import { type Connection, clusterVariables } from "../cluster/connection.ts";
 import type { Session } from "../cluster/session.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { type Failure, fail, failWith, say } from "../terminal/messages.ts";
+import { CommandError, errorOf, expected, fail } from "../terminal/command-error.ts";
+import { exitCodes } from "../terminal/exit-codes.ts";
+import type { Failure } from "../terminal/failure.ts";
+import { say } from "../terminal/messages.ts";
 import { SignalRelay } from "./signals.ts";
 import { SupervisedProgram, type Variables } from "./supervisor.ts";
 
@@ -47,15 +49,15 @@ const reportWaitAfterMs = 1_000;
 const inspectMsMax = 1_000;
 
 /**
- * Resolves when the program has ended and the lock is released: with the program's exit code, or
- * `lockLost`. A candidate waits without a limit, and outlasts errors as `elections.lead` does.
+ * Resolves with the program's exit code when it has ended and the lock is released. Fails if the lock
+ * is lost. A candidate waits without a limit, and outlasts errors as `elections.lead` does.
  */
 export async function runUnderLock(
   { client, connection, flags }: Session<LockRunFlags>,
   name: string,
   command: readonly string[],
   role: "holder" | "candidate" = "holder",
-): Promise<Exit | number> {
+): Promise<number> {
   const {
     ttl,
     wait,
@@ -64,7 +66,7 @@ export async function runUnderLock(
     limit = 1,
   } = flags;
   if (grace > ttl / 3)
-    return fail(
+    fail(
       "usage",
       `--grace (${formatDuration(grace)}) must be at most a third of --ttl (${formatDuration(ttl)})`,
     );
@@ -73,14 +75,21 @@ export async function runUnderLock(
   const reporting = setTimeout(() => {
     void reportWait(client, name, () => relay.program === undefined);
   }, reportWaitAfterMs);
-  const interrupted = ({ detail = "" }: Partial<Failure> = {}) => {
+  const errorWhileWaiting = (error: Failure): CommandError => {
+    if (!stopped.aborted) return errorOf(name, withHolder(error));
     const text = `${name}: interrupted by ${stopped.reason} while waiting for the lock`;
-    return fail("failed", withCause(text, lastErrorIn({ detail })));
+    return new CommandError("failed", withCause(text, lastErrorIn({ detail: error.detail ?? "" })));
   };
 
-  const supervise = async (hold: Hold & Partial<HoldOfAll>): Promise<Exit | number> => {
-    if (stopped.aborted) return interrupted();
-    return runHeld(hold, command, {
+  const supervise = async (hold: Hold & Partial<HoldOfAll>): Promise<number> => {
+    clearTimeout(reporting);
+    // The errors are printed at once, because the release may wait for the cluster.
+    if (stopped.aborted) {
+      const error = errorWhileWaiting({ code: "aborted" }).print();
+      await hold.release();
+      throw error;
+    }
+    const code = await runHeld(hold, command, {
       connection,
       variables: {
         KEYHOLD_LOCK: name,
@@ -90,23 +99,28 @@ export async function runUnderLock(
       onStart: (program) => {
         relay.program = program;
       },
+    }).catch((error: unknown) => {
+      const lost = expected(error).print();
+      void hold.release();
+      throw lost;
     });
+    await release(hold, code);
+    return code;
   };
 
-  const failed = (error: Failure): Exit =>
-    stopped.aborted ? interrupted(error) : failWith(name, withHolder(error));
-
   /** Leads for one term, because a program that was stopped does not start again. */
-  const lead = async (): Promise<Exit | number> => {
+  const lead = async (): Promise<number> => {
     const { controller } = linkedController([stopped]);
     const options = { ttlMs: ttl, candidate: owner, signal: controller.signal };
-    let end: Exit | number | undefined;
+    let term: Promise<number> | undefined;
     const led = await client.elections.lead(name, options, async (hold) => {
-      clearTimeout(reporting);
-      end = await release(hold, await supervise(hold));
+      term = supervise(hold);
+      // The SDK would log the error, and replace it with one of its own.
+      await Promise.allSettled([term]);
       controller.abort();
     });
-    return end ?? (led.ok ? "ok" : failed(led.error));
+    if (term === undefined && !led.ok) throw errorWhileWaiting(led.error);
+    return term ?? exitCodes.ok;
   };
 
   try {
@@ -117,10 +131,8 @@ export async function runUnderLock(
       flags.also === undefined
         ? await client.locks.acquire(name, { ...request, limit, ...terms })
         : await client.locks.acquireAll([name, ...flags.also], request);
-    clearTimeout(reporting);
-    if (!acquired.ok) return failed(acquired.error);
-    const end = await supervise(acquired.value);
-    return await release(acquired.value, end);
+    if (!acquired.ok) throw errorWhileWaiting(acquired.error);
+    return await supervise(acquired.value);
   } finally {
     clearTimeout(reporting);
     relay.close();
@@ -140,14 +152,14 @@ type HeldOptions = {
 };
 
 /**
- * Runs the program for no longer than `hold` is safe. Resolves when all of its processes are gone:
- * with its exit code, or `lockLost`. It does not release the lock.
+ * Runs the program for no longer than `hold` is safe. Resolves with its exit code when all of its
+ * processes are gone, or then fails if the lock was lost. It does not release the lock.
  */
 export async function runHeld(
   hold: Hold,
   command: readonly string[],
   { connection, variables: more, onStart, ...graces }: HeldOptions,
-): Promise<Exit | number> {
+): Promise<number> {
   const { name } = hold;
   hold.onReleaseAsked(({ by, reason }) =>
     say(
@@ -164,7 +176,7 @@ export async function runHeld(
   };
   const deadlineMs = hold.remainingMs();
   if (deadlineMs === 0)
-    return fail(
+    fail(
       "lockLost",
       `the lock ${name} was lost before the program started: ${hold.whyNotRenewed()}`,
     );
@@ -200,7 +212,7 @@ async function untilEnded(
   hold: Hold,
   program: SupervisedProgram,
   { graceMs, cancelGraceMs }: Pick<HeldOptions, "graceMs" | "cancelGraceMs">,
-): Promise<Exit | number> {
+): Promise<number> {
   let isLost = false;
   let isCancelled = false;
   /** Noted with the SIGTERM, because a renewal may succeed while the program stops. */
@@ -239,24 +251,21 @@ async function untilEnded(
   isLost ||= hasExpired || isPastDeadline();
   if (!isLost) return code;
   const reason = (hasExpired ? undefined : cause) ?? hold.whyNotRenewed();
-  return fail("lockLost", `the lock ${hold.name} was lost, so the program was stopped: ${reason}`);
+  fail("lockLost", `the lock ${hold.name} was lost, so the program was stopped: ${reason}`);
 }
 
 /**
- * Returns `end`, or `lockLost` if the release shows that the lock was broken. The SDK retries a
- * release that fails, also for a moment after the client is closed, and reports if it gives up.
+ * Fails if the release shows that the lock was broken. The SDK retries a release that fails, also for
+ * a moment after the client is closed, and reports if it gives up.
  */
-async function release(hold: Hold, end: Exit | number): Promise<Exit | number> {
-  const releasing = hold.release();
-  if (end === "lockLost") return end;
-  const released = await releasing;
-  if (released.ok) return end;
+async function release(hold: Hold, code: number): Promise<void> {
+  const released = await hold.release();
+  if (released.ok) return;
   const { error } = released;
   if ("broken" in error) {
     const { detail } = lossFrom(error, "notHolder", error.detail);
-    return fail("lockLost", `the program ended with code ${end}, but ${detail}`);
+    fail("lockLost", `the program ended with code ${code}, but ${detail}`);
   }
   if (error.code === "not_holder" || error.code === "store_changed")
     say(`The lock ${hold.name} was no longer held when the program ended: ${error.detail}`);
-  return end;
 }

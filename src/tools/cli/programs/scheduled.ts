@@ -19,8 +19,9 @@ import { formatDuration } from "../../../core/base/units.ts";
 import { describeRun } from "../../shared/doctor/jobs.ts";
 import type { Connection } from "../cluster/connection.ts";
 import type { Session } from "../cluster/session.ts";
+import { CommandError, expected, fail, failWith } from "../terminal/command-error.ts";
 import { type Exit, exitOf } from "../terminal/exit-codes.ts";
-import { fail, failWith, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
 import { commandLine } from "../terminal/text.ts";
 import { runHeld } from "./lock-run.ts";
 import { SignalRelay, signalOf } from "./signals.ts";
@@ -61,20 +62,19 @@ export async function runOnSchedule(
   { client, connection, flags }: Session<ScheduleFlags>,
   name: string,
   command: readonly string[],
-): Promise<Exit | number> {
+): Promise<void> {
   return withRunner(name, command, { ...flags, connection }, async (runner) => {
     const { cron, timeZone = "UTC" } = flags;
-    const blocker = await checkAccess(client, name);
-    if (blocker !== undefined) return blocker;
-    if (runner.stopping.aborted) return "ok";
+    await checkAccess(client, name);
+    if (runner.stopping.aborted) return;
 
     // Only the end of the run that a stop finds in progress, or an error that no retry can fix,
     // decides the exit code.
-    let exit: Exit | number = "ok";
+    let failure: CommandError | undefined;
     const onError = (error: JobError) => {
-      const reported = runner.report(error);
+      const reported = runner.errorOf(error).print();
       if (error.code === "invalid_request") runner.stop();
-      if (runner.stopping.aborted && reported !== "notRun") exit = reported;
+      if (runner.stopping.aborted && !runner.isSkipped(error)) failure = reported;
     };
     const onRun = ({ tick }: { readonly tick: number }) =>
       say(`${name}: tick ${tickText(tick)} succeeded.`);
@@ -92,7 +92,7 @@ export async function runOnSchedule(
 
     await new Promise((resolve) => runner.stopping.addEventListener("abort", resolve));
     await schedule.stop();
-    return exit;
+    if (failure !== undefined) throw failure;
   });
 }
 
@@ -100,15 +100,15 @@ export async function runOnSchedule(
  * A schedule retries every error, so a mistake in the command line would keep a process running
  * that never does anything. An outage is no such mistake.
  */
-async function checkAccess(client: KeyholdClient, name: string): Promise<Exit | undefined> {
+async function checkAccess(client: KeyholdClient, name: string): Promise<void> {
   const [read, may] = await Promise.all([
     client.jobs.get(name),
     client.identity.can({ verb: "acquire", kind: "lock", name }),
   ]);
   if (may.ok && !may.value.allowed)
-    return failWith(name, { code: "permission_denied", detail: "you may not acquire its lock" });
-  if (read.ok || ["job_not_found", "permission_denied"].includes(read.error.code)) return undefined;
-  return exitOf(read.error.code) === "unavailable" ? undefined : failWith(name, read.error);
+    failWith(name, { code: "permission_denied", detail: "you may not acquire its lock" });
+  if (read.ok || ["job_not_found", "permission_denied"].includes(read.error.code)) return;
+  if (exitOf(read.error.code) !== "unavailable") failWith(name, read.error);
 }
 
 /** `job once`: runs the program if no other host has the tick. It is silent if all is well. */
@@ -116,10 +116,10 @@ export async function runOneTick(
   { client, connection, flags }: Session<OnceFlags>,
   name: string,
   command: readonly string[],
-): Promise<Exit | number> {
+): Promise<void> {
   const { cron, tick, wait } = flags;
   if (cron === undefined && tick === undefined)
-    return fail("usage", "name the tick with --cron, such as --cron '0 3 * * *', or with --tick");
+    fail("usage", "name the tick with --cron, such as --cron '0 3 * * *', or with --tick");
 
   return withRunner(name, command, { ...flags, connection }, async (runner) => {
     const options = { ...runner.options, ...defined({ cron, tick, waitMs: wait }) };
@@ -129,16 +129,16 @@ export async function runOneTick(
       // cron mails whatever a job prints, and skipping is routine.
       if (!result.value.ran && result.value.run !== null && process.stderr.isTTY)
         say(`Skipped ${name}: ${describeRun(result.value.run)}.`);
-      return "ok";
+      return;
     }
 
     const { error } = result;
     const stopped = `${name}: stopped by a signal before this tick started`;
-    if (error.code === "aborted") return fail("notRun", withCause(stopped, lastErrorIn(error)));
-    const exit = runner.report(error);
-    if (exit === "notRun" && error.tick !== undefined && retryable.includes(error.code))
-      say(`To retry it: ${commandLine("job retry", [name], ["--tick", tickText(error.tick)])}`);
-    return exit;
+    if (error.code === "aborted") fail("notRun", withCause(stopped, lastErrorIn(error)));
+    const failure = runner.errorOf(error);
+    if (runner.isSkipped(error) && error.tick !== undefined && retryable.includes(error.code))
+      failure.hint = `To retry it: ${commandLine("job retry", [name], ["--tick", tickText(error.tick)])}`;
+    throw failure;
   });
 }
 
@@ -146,55 +146,44 @@ async function withRunner(
   name: string,
   command: readonly string[],
   flags: RunnerSettings,
-  work: (runner: Runner) => Promise<Exit | number>,
-): Promise<Exit | number> {
-  if (flags.timeLimit === 0) return fail("usage", "--time-limit must be longer than 0s");
-  if (flags.ttl < ttlMsMin) return fail("usage", `--ttl must be at least ${ttlMsMin}ms`);
+  work: (runner: Runner) => Promise<void>,
+): Promise<void> {
+  if (flags.timeLimit === 0) fail("usage", "--time-limit must be longer than 0s");
+  if (flags.ttl < ttlMsMin) fail("usage", `--ttl must be at least ${ttlMsMin}ms`);
   if (flags.retryAttempts === undefined) {
-    if (flags.retryDelay !== undefined)
-      return fail("usage", "--retry-delay needs --retry-attempts");
+    if (flags.retryDelay !== undefined) fail("usage", "--retry-delay needs --retry-attempts");
     if (flags.rerun === undefined)
-      return fail(
-        "usage",
-        `add --rerun, --no-rerun or --retry-attempts N, because ${repeatChoice}`,
-      );
+      fail("usage", `add --rerun, --no-rerun or --retry-attempts N, because ${repeatChoice}`);
   } else if (flags.rerun === false)
-    return fail(
-      "usage",
-      "--retry-attempts also repeats an interrupted run, so it excludes --no-rerun",
-    );
+    fail("usage", "--retry-attempts also repeats an interrupted run, so it excludes --no-rerun");
   // A host that lacks the program must not take a tick from those that have it.
-  const program = findProgram(command[0] ?? "", process.env);
-  if (!program.ok) return fail(program.error.exit, program.error.message);
+  findProgram(command[0] ?? "", process.env);
 
   const runner = new Runner(name, command, flags);
   try {
     return await work(runner);
   } catch (error) {
     // The SDK rejects a cron expression or a time zone in this way.
-    if (error instanceof TypeError) return fail("usage", error.message);
+    if (error instanceof TypeError) fail("usage", error.message);
     throw error;
   } finally {
     runner.close();
   }
 }
 
-/** The program has ended without doing its work. The message becomes the run's recorded error. */
-class ProgramError extends Error {
-  readonly exit: Exit | number;
-
-  constructor(file: string, exit: Exit | number) {
-    const signal = typeof exit === "number" ? signalOf(exit) : undefined;
-    // The arguments and the output may hold secrets, so neither is recorded.
-    super(
-      typeof exit !== "number"
-        ? `${file} was stopped, because the lock was lost`
-        : `${file} exited with code ${exit}${signal === undefined ? "" : ` (${signal})`}`,
-    );
-    this.exit = exit;
-    // The SDK logs the stack of a failure, but the CLI's says nothing about the program.
-    this.stack = "";
-  }
+/**
+ * The error for a program that has ended without doing its work. `code` is undefined if the lock was
+ * lost. The message becomes the run's recorded error.
+ */
+function programError(file: string, code: number | undefined): CommandError {
+  const signal = code === undefined ? undefined : signalOf(code);
+  // The arguments and the output may hold secrets, so neither is recorded.
+  const message =
+    code === undefined
+      ? `${file} was stopped, because the lock was lost`
+      : `${file} exited with code ${code}${signal === undefined ? "" : ` (${signal})`}`;
+  // The SDK logs the stack of a failure, but the CLI's says nothing about the program.
+  return Object.assign(new CommandError(code ?? "lockLost", message), { stack: "" });
 }
 
 /** Runs the program for one tick at a time, and handles the CLI's signals meanwhile. */
@@ -247,7 +236,7 @@ class Runner {
     this.#lastTick = tick;
     signal.throwIfAborted();
     signal.addEventListener("abort", stopProgram);
-    const end = await runHeld(hold, this.#command, {
+    const code = await runHeld(hold, this.#command, {
       connection,
       variables: {
         KEYHOLD_TICK: String(tick),
@@ -259,32 +248,34 @@ class Runner {
       onStart: (program) => {
         this.#program = program;
       },
-    });
+    }).catch((error: unknown) => void expected(error).print());
     signal.removeEventListener("abort", stopProgram);
     this.#program = undefined;
 
     // The work is not done, whatever the exit code, and a rerun needs the run to be interrupted.
-    if (end === "lockLost") await hold.release({ timeoutMs: 1_000 });
-    else if (await this.#wasStoppedWithUs(end, signal)) this.#handOver.abort();
+    if (code === undefined) await hold.release({ timeoutMs: 1_000 });
+    else if (await this.#wasStoppedWithUs(code, signal)) this.#handOver.abort();
     signal.throwIfAborted();
-    if (end !== 0) throw new ProgramError(this.#command[0] ?? "", end);
+    if (code !== 0) throw programError(this.#command[0] ?? "", code);
   }
 
-  /** Prints an error, and returns its exit code. */
-  report(error: JobError): Exit | number {
-    if (error.code === "job_failed" && error.cause instanceof ProgramError) {
-      fail("failed", error.detail);
-      return error.cause.exit;
-    }
-    const isOwnRun = error.tick !== undefined && error.tick === this.#lastTick;
-    if (error.code === "job_timed_out" && isOwnRun) return fail("timedOut", error.detail);
+  errorOf(error: JobError): CommandError {
     // A program has its own process, so it cannot block the event loop of the CLI.
-    if (error.code === "job_interrupted" && isOwnRun)
-      return fail("lockLost", error.detail.replace(blockingAdvice, ""));
-    if (error.code === "job_cancelled" && isOwnRun) return fail("lockLost", error.detail);
-    if (error.code === "job_unrecorded") return fail("unknown", error.detail);
-    const isSkipped = error.code.startsWith("job_") || error.code.startsWith("tick_");
-    return fail(isSkipped ? "notRun" : exitOf(error.code), error.detail);
+    return new CommandError(this.#exitOf(error), error.detail.replace(blockingAdvice, ""));
+  }
+
+  /** Whether the error means that this host has not run the tick. A program may exit with 11 too. */
+  isSkipped(error: JobError): boolean {
+    return this.#exitOf(error) === "notRun";
+  }
+
+  #exitOf({ code, tick, cause }: JobError): Exit | number {
+    if (code === "job_failed" && cause instanceof CommandError) return cause.exitCode;
+    const isOwnRun = tick !== undefined && tick === this.#lastTick;
+    if (isOwnRun && code === "job_timed_out") return "timedOut";
+    if (isOwnRun && (code === "job_interrupted" || code === "job_cancelled")) return "lockLost";
+    if (code === "job_unrecorded") return "unknown";
+    return code.startsWith("job_") || code.startsWith("tick_") ? "notRun" : exitOf(code);
   }
 
   /** Starts no further run, and gives the one in progress `drainMs` before it is handed over. */
@@ -312,8 +303,8 @@ class Runner {
    * A terminal or a process manager signals the CLI and the program together, and the CLI can learn
    * of the program's end before it gets its own signal.
    */
-  async #wasStoppedWithUs(end: Exit | number, runEnded: AbortSignal): Promise<boolean> {
-    const name = typeof end === "number" ? signalOf(end) : undefined;
+  async #wasStoppedWithUs(code: number, runEnded: AbortSignal): Promise<boolean> {
+    const name = signalOf(code);
     if (name === undefined) return false;
     const signal = AbortSignal.any([this.stopping, runEnded]);
     if (stopSignals.includes(name))

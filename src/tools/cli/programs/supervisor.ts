@@ -14,9 +14,9 @@ import { delimiter, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { messageOf } from "../../../core/base/assert.ts";
 import { backoffMs } from "../../../core/base/backoff.ts";
-import { err, ok, type Result } from "../../../core/base/result.ts";
+import { expected, fail } from "../terminal/command-error.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { fail, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
 import { type Members, ownSession, sharedGroup } from "./members.ts";
 import { exitCodeOf, hasTerminal } from "./signals.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -58,10 +58,12 @@ export class SupervisedProgram {
   constructor(command: readonly string[], options: ProgramOptions = {}) {
     const marker = `_KEYHOLD_JOB_${randomBytes(8).toString("hex")}`;
     this.#watchdog = new Watchdog(marker, options.deadlineMs);
-    this.ended = this.#run(command, marker, options).finally(() => {
-      this.#members = undefined;
-      this.#watchdog.dismiss();
-    });
+    this.ended = this.#run(command, marker, options)
+      .catch((error: unknown) => expected(error).print().exitCode)
+      .finally(() => {
+        this.#members = undefined;
+        this.#watchdog.dismiss();
+      });
   }
 
   /**
@@ -101,7 +103,6 @@ export class SupervisedProgram {
       ...(isShared || deadlineMs !== undefined ? { [marker]: "1" } : {}),
     };
     const path = findProgram(file, env);
-    if (!path.ok) return exitCodes[fail(path.error.exit, path.error.message)];
     // The CLI may have been suspended while it started the watchdog.
     if (this.#watchdog.isPastDeadline) return exitCodes.lockLost;
     let child: ChildProcess;
@@ -111,10 +112,10 @@ export class SupervisedProgram {
         "inherit",
         "inherit",
       ];
-      child = spawnProgram(path.value, args, { argv0: file, stdio, env, detached: !isShared });
+      child = spawnProgram(path, args, { argv0: file, stdio, env, detached: !isShared });
       if (child.pid === undefined) throw (await once(child, "error"))[0];
     } catch (error) {
-      return exitCodes[fail("notExecutable", `cannot start ${file}: ${messageOf(error)}`)];
+      fail("notExecutable", `cannot start ${file}: ${messageOf(error)}`);
     }
     const members = isShared ? sharedGroup(child.pid, marker) : ownSession(child.pid);
     this.#members = members;
@@ -139,42 +140,39 @@ export class SupervisedProgram {
   }
 }
 
-/** Says why a program could not start now, without running it. Undefined if no blocker is known. */
-export function startBlocker(
-  [file = "", ...args]: readonly string[],
-  variables: Variables,
-): string | undefined {
+/** Fails if a program could not start now, as far as that shows without running it. */
+export function checkStart([file = "", ...args]: readonly string[], variables: Variables): void {
   const env = { ...process.env, ...variables };
   const path = findProgram(file, env);
-  if (!path.ok) return path.error.message;
   // The size limits depend on the system and on its stack limit, so let the kernel decide. The
   // padding stands for the marker.
-  const { error } = spawnSync("/bin/sh", ["-c", ":", path.value, file, ...args, " ".repeat(64)], {
+  const { error } = spawnSync("/bin/sh", ["-c", ":", path, file, ...args, " ".repeat(64)], {
     env,
     stdio: "ignore",
   });
-  if (error === undefined || !("code" in error) || error.code !== "E2BIG") return undefined;
+  if (error === undefined || !("code" in error) || error.code !== "E2BIG") return;
   const sizes = Object.entries(variables).map(([name, value]) => ({
     name,
     bytes: Buffer.byteLength(value),
   }));
   const [largest] = sizes.toSorted((a, b) => b.bytes - a.bytes);
-  return `the environment exceeds the system's size limit; its largest variable is ${largest?.name} (${largest?.bytes} bytes)`;
+  fail(
+    "notExecutable",
+    `the environment exceeds the system's size limit; its largest variable is ${largest?.name} (${largest?.bytes} bytes)`,
+  );
 }
 
-type NoProgram = { readonly exit: "noProgram" | "notExecutable"; readonly message: string };
-
-/** Resolves `file` like a shell. */
-export function findProgram(file: string, env: NodeJS.ProcessEnv): Result<string, NoProgram> {
+/** Resolves `file` like a shell, or fails with a shell's exit code. */
+export function findProgram(file: string, env: NodeJS.ProcessEnv): string {
   const directories = (env["PATH"] ?? "/usr/local/bin:/usr/bin:/bin").split(delimiter);
   const paths = file.includes("/")
     ? [file]
     : directories.map((directory) => resolve(directory, file));
   const path = paths.find(isExecutable);
-  if (path !== undefined) return ok(path);
+  if (path !== undefined) return path;
   if (file !== "" && paths.some(existsSync))
-    return err({ exit: "notExecutable", message: `${file} is not an executable file` });
-  return err({ exit: "noProgram", message: `${file}: command not found` });
+    fail("notExecutable", `${file} is not an executable file`);
+  fail("noProgram", `${file}: command not found`);
 }
 
 function isExecutable(path: string): boolean {

@@ -8,11 +8,11 @@ import {
   type MaskingFlags,
   type Position,
   readMasking,
-  SensitiveOutput,
 } from "../cluster/masking.ts";
 import { pause, type StandbyOptions, whileElected } from "../cluster/standby.ts";
+import { CommandError, expected, fail } from "../terminal/command-error.ts";
 import { noticeWatchStatus } from "../terminal/retry-notices.ts";
-import { RedisMisconfigured, reasonOf } from "./connection.ts";
+import { reasonOf } from "./connection.ts";
 import { Mirror, type MirrorPosition, probe, type Written } from "./mirror.ts";
 
 export type BridgeOptions = StandbyOptions & {
@@ -40,15 +40,12 @@ export type BridgeCounts = {
 /** The heartbeat marks the mirror as fresh, and detects a flush or an eviction. */
 const heartbeatMs = 2_000;
 
-/** A failure that only an operator can fix. */
-type BridgeFailure = { readonly exit: "usage" | "conflict"; readonly why: string };
-
 /**
  * Mirrors config into Redis until `signal` aborts. Of several bridges, the one that holds the lock
  * writes. A bridge competes for the lock only while it can write to Redis, so that it never blocks
- * one that can.
+ * one that can. It fails only for a cause that an operator must fix.
  */
-export function runBridge(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
+export function runBridge(options: BridgeOptions): Promise<void> {
   const { prefix, into, say, counts } = options;
   return whileElected(options, {
     noun: "bridge",
@@ -57,64 +54,61 @@ export function runBridge(options: BridgeOptions): Promise<Result<void, BridgeFa
     work: async (hold, over) => {
       say(`Mirroring ${prefix === "" ? "all keys" : prefix} into ${into} (fence ${hold.fence}).`);
       counts.isActive = true;
-      const ended = await whileHeld(hold, options, over);
-      counts.isActive = false;
-      return ended;
+      await whileHeld(hold, options, over).finally(() => {
+        counts.isActive = false;
+      });
     },
   });
 }
 
-async function untilWritable(options: BridgeOptions): Promise<Result<void, BridgeFailure>> {
+async function untilWritable(options: BridgeOptions): Promise<void> {
   const { signal, say, counts, into } = options;
   // A standby must not find out only when it has to take over.
-  const omitted = omittedBy(await readMasking(sourceOf(options), { signal }), options);
-  if (!omitted.ok && omitted.error.kind !== "again")
-    return err({ exit: omitted.error.kind, why: omitted.error.why });
+  omittedBy(await readMasking(sourceOf(options), { signal }), options);
   let lastLogged = "";
   while (!signal.aborted) {
     const failure = await writeFailure(options);
     if (failure === undefined) break;
+    if (failure instanceof CommandError) throw failure;
     const why = reasonOf(failure);
-    if (failure instanceof RedisMisconfigured) return err({ exit: "usage", why });
     if (why.startsWith("CROSSSLOT"))
-      return err({
-        exit: "usage",
-        why: `in Redis Cluster, --into needs a hash tag such as '{keyhold}:', but it is '${into}'`,
-      });
+      fail(
+        "usage",
+        `in Redis Cluster, --into needs a hash tag such as '{keyhold}:', but it is '${into}'`,
+      );
     counts.failures += 1;
     if (why !== lastLogged)
       say(`Cannot write to Redis: ${why}. Retrying without the bridge's lock.`);
     lastLogged = why;
     await pause(signal);
   }
-  return ok(undefined);
 }
 
 function writeFailure({ redis, into }: BridgeOptions): Promise<unknown> {
   return probe(redis, into).catch((error: unknown) => error);
 }
 
-/** Why a round of mirroring ended. `again` means that a retry may succeed. */
-type RoundEnd = { readonly kind: "again" | BridgeFailure["exit"]; readonly why: string };
+/** Why a round of mirroring ended, if the next one may succeed. */
+type RoundEnd = string;
 
-async function whileHeld(
-  hold: Hold,
-  options: BridgeOptions,
-  over: AbortSignal,
-): Promise<Result<void, BridgeFailure>> {
+async function whileHeld(hold: Hold, options: BridgeOptions, over: AbortSignal): Promise<void> {
   const { say, counts } = options;
   let lastLogged = "";
   while (!over.aborted) {
-    const { kind, why } = await mirrorOnce(hold, options, over);
+    let why = "";
+    try {
+      why = await mirrorOnce(hold, options, over);
+    } catch (error) {
+      // After a stop or a lost lock, the mirror is no longer this bridge's concern.
+      if (!over.aborted || !(error instanceof CommandError)) throw error;
+    }
     if (over.aborted) break;
-    if (kind !== "again") return err({ exit: kind, why });
     counts.failures += 1;
     if (why !== lastLogged) say(`${why}. Retrying.`);
     lastLogged = why;
     await pause(over);
-    if (!over.aborted && (await writeFailure(options)) !== undefined) return ok(undefined);
+    if (!over.aborted && (await writeFailure(options)) !== undefined) return;
   }
-  return ok(undefined);
 }
 
 function sourceOf({ client, flags = {} }: BridgeOptions) {
@@ -129,12 +123,9 @@ function omittedBy(
   try {
     return ok(masking.omittedUnder(prefix).toSorted());
   } catch (error) {
-    if (!(error instanceof SensitiveOutput)) throw error;
-    return err(
-      masking.sensitive.ok
-        ? { kind: "usage", why: `${error.message}, which also removes them from the mirror` }
-        : { kind: "again", why: `Not mirroring: ${error.message.replace(/\.$/, "")}` },
-    );
+    const { message } = expected(error);
+    if (masking.sensitive.ok) fail("usage", `${message}, which also removes them from the mirror`);
+    return err(`Not mirroring: ${message.replace(/\.$/, "")}`);
   }
 }
 
@@ -161,13 +152,10 @@ async function mirrorOnce(
     const current = omittedBy(await maskingAt(item), options);
     if (!current.ok) return current.error;
     if (isDeepStrictEqual(current.value, sensitive.value)) return undefined;
-    return { kind: "again", why: "The sensitive prefixes changed, so the mirror will be rebuilt" };
+    return "The sensitive prefixes changed, so the mirror will be rebuilt";
   };
   const progress = new Progress(mirror, options.counts, claimed.value);
-  const heartbeats = progress.sendHeartbeats(heartbeatMs, signal).then((end) => {
-    round.abort();
-    return end;
-  });
+  const heartbeats = progress.sendHeartbeats(heartbeatMs, signal).finally(() => round.abort());
   const onStatus = (state: "live" | "away") => {
     noticeWatchStatus(state);
     progress.isLive = state === "live";
@@ -180,11 +168,10 @@ async function mirrorOnce(
     onStatus,
     signal,
   });
-  const end = await follow(watch, mirror, progress, check);
-  round.abort();
+  const following = follow(watch, mirror, progress, check).finally(() => round.abort());
   // A heartbeat that outlived its round could reopen the connection after the bridge has stopped.
-  const heartbeatEnd = await heartbeats;
-  return end ?? heartbeatEnd ?? { kind: "again", why: "The watch was closed" };
+  await Promise.allSettled([following, heartbeats]);
+  return (await following) ?? (await heartbeats) ?? "The watch was closed";
 }
 
 function startAt(
@@ -202,8 +189,7 @@ async function follow(
   check: CheckPolicies,
 ): Promise<RoundEnd | undefined> {
   for await (const item of watch) {
-    if (item.kind === "failed")
-      return { kind: "again", why: `The watch failed: ${item.error.detail}` };
+    if (item.kind === "failed") return `The watch failed: ${item.error.detail}`;
     const { revision } = item;
     // Also without a change of a key: a policy can mask keys that are already in the mirror.
     const end = await check(item);
@@ -226,19 +212,16 @@ async function follow(
   return undefined;
 }
 
-const emptied: RoundEnd = {
-  kind: "again",
-  why: "Redis lost all or part of the mirror, so it will be rebuilt",
-};
+const emptied: RoundEnd = "Redis lost all or part of the mirror, so it will be rebuilt";
 
 function endOf(error: FencedError): RoundEnd {
-  if (error.code === "redis_failed") return { kind: "again", why: error.detail };
+  if (error.code === "redis_failed") return error.detail;
   // A newer bridge is already writing. The hold will notice soon.
-  if (error.code === "stale_fence") return { kind: "again", why: error.detail };
-  return {
-    kind: "conflict",
-    why: `the mirror in Redis was made from another store (${error.seen}): pass --adopt-store to mirror this store instead`,
-  };
+  if (error.code === "stale_fence") return error.detail;
+  fail(
+    "conflict",
+    `the mirror in Redis was made from another store (${error.seen}): pass --adopt-store to mirror this store instead`,
+  );
 }
 
 /**

@@ -1,8 +1,6 @@
 import { Redis } from "ioredis";
 import { messageOf } from "../../../core/base/assert.ts";
-
-/** Retrying cannot help: the URL or a flag must change. */
-export class RedisMisconfigured extends Error {}
+import { CommandError, fail } from "../terminal/command-error.ts";
 
 type Address = { readonly host: string; readonly port: number };
 
@@ -81,7 +79,7 @@ export class RedisConnection {
     const { pathname, searchParams } = new URL(this.#url);
     const database = pathname.slice(1) || searchParams.get("db") || "0";
     if (!/^\d+$/.test(database))
-      throw new RedisMisconfigured("the database in the Redis URL must be a number, as in /0");
+      fail("usage", "the database in the Redis URL must be a number, as in /0");
     const options = {
       lazyConnect: true,
       retryStrategy: null,
@@ -118,7 +116,7 @@ async function openDatabase(redis: Redis, database: number): Promise<void> {
   await redis.select(database).catch((error: unknown) => {
     const reason = reasonOf(error);
     throw /^(ERR|NOPERM) /.test(reason)
-      ? new RedisMisconfigured(`cannot select Redis database ${database}: ${reason}`)
+      ? new CommandError("usage", `cannot select Redis database ${database}: ${reason}`)
       : error;
   });
 }

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import type { Redis } from "ioredis";
-import { err, ok, type Result } from "../../../core/base/result.ts";
 import { type Typed, typedFile } from "../documents/values.ts";
+import { fail } from "../terminal/command-error.ts";
 import { say } from "../terminal/messages.ts";
 import { rawOf } from "../terminal/output.ts";
 import { type RedisConnection, reasonOf } from "./connection.ts";
@@ -22,7 +22,7 @@ type RedisEntries = {
 export async function readRedis(
   connection: RedisConnection,
   { match, strip }: { readonly match: string; readonly strip: string },
-): Promise<Result<RedisEntries, string>> {
+): Promise<RedisEntries> {
   const entries = new Map<string, Typed>();
   const others = new Set<string>();
   /** The Redis key of each entry. */
@@ -56,9 +56,9 @@ export async function readRedis(
       } while (cursor !== "0");
     });
   } catch (error) {
-    return err(`cannot read from Redis: ${reasonOf(error)}`);
+    fail("unavailable", `cannot read from Redis: ${reasonOf(error)}`);
   }
-  return ok({ entries, others: [...others].sort() });
+  return { entries, others: [...others].sort() };
 }
 
 /**

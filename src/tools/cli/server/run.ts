@@ -1,7 +1,8 @@
 import { messageOf } from "../../../core/base/assert.ts";
 import type { NodeRetired, RunningNode } from "../../../server/host.ts";
+import { CommandError, fail } from "../terminal/command-error.ts";
 import { exitCodes } from "../terminal/exit-codes.ts";
-import { fail, say } from "../terminal/messages.ts";
+import { say } from "../terminal/messages.ts";
 import { createLogger, type NodeLog } from "./logger.ts";
 import { describeTakenPort } from "./ports.ts";
 import { settingsOf } from "./settings.ts";
@@ -9,11 +10,7 @@ import { settingsOf } from "./settings.ts";
 /** Starts a node and returns. The process exits on a signal or a failure. */
 export async function runServer(flags: Record<string, unknown>): Promise<void> {
   const settings = settingsOf(flags);
-  if (!settings.ok) {
-    fail("usage", settings.error.message);
-    process.exitCode = settings.error.exitCode;
-    return;
-  }
+  if (!settings.ok) fail(settings.error.exitCode, settings.error.message);
   const log = createLogger(settings.value);
   const { logger, output } = log;
   process.on("exit", () => output.finish());
@@ -51,8 +48,12 @@ export async function runServer(flags: Record<string, unknown>): Promise<void> {
     }
     logger.fatal(fieldsOf(error), "failed to start");
     output.finish();
-    fail("failed", describeStartFailure(error));
-    process.exit(exitCodeOf(error, exitCodes.failed));
+    const failure = new CommandError(
+      exitCodeOf(error, exitCodes.failed),
+      describeStartFailure(error),
+    );
+    // What has started so far would keep the process alive.
+    process.exit(failure.print().exitCode);
   }
   const stop = stopOnSignals(node, log);
   reload = () => void node.reloadKeys();
@@ -76,11 +77,14 @@ function exitOnFatalError({
     (error: unknown): never => {
       logger.fatal(fieldsOf(error), message);
       output.finish();
-      fail("failed", `stopping: ${messageOf(error)}`);
+      const failure = new CommandError(
+        exitCodeOf(error, exitCodes.fatal),
+        `stopping: ${messageOf(error)}`,
+      ).print();
       // After a failed LMDB write, a normal exit may itself crash. Nothing is lost by skipping it.
       if (error instanceof Error && "atOnce" in error && error.atOnce === true)
         process.kill(process.pid, "SIGKILL");
-      process.exit(exitCodeOf(error, exitCodes.fatal));
+      process.exit(failure.exitCode);
     };
   process.on("uncaughtException", exitWith("uncaught exception"));
   process.on("unhandledRejection", exitWith("unhandled rejection"));

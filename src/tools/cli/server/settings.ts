@@ -6,7 +6,8 @@ import { type OptionName, options } from "../../../node/settings/options.ts";
 import type { SettingsError, SettingsSources } from "../../../node/settings/settings.ts";
 import { loadSettings, type NodeSettings, readSettings } from "../../../node/settings/settings.ts";
 import { readTextSync } from "../../../node/system/text-file.ts";
-import { fail, say } from "../terminal/messages.ts";
+import { CommandError, fail } from "../terminal/command-error.ts";
+import { say } from "../terminal/messages.ts";
 import { writeLines } from "../terminal/output.ts";
 import { environmentFrom } from "./environment-file.ts";
 
@@ -52,14 +53,14 @@ function homeDirectory(): string | undefined {
   }
 }
 
-/** `keyhold config check`. Returns the exit code. */
+/** `keyhold config check`. It prints every error, and fails with the first. */
 export async function checkSettings({
   settingsOnly,
   ...flags
-}: Record<string, unknown>): Promise<number> {
+}: Record<string, unknown>): Promise<void> {
   const sources = sourcesOfService(flags);
   const settings = settingsOnly ? loadWithoutFiles(sources) : loadSettings(sources);
-  if (!settings.ok) return report([settings.error]);
+  if (!settings.ok) fail(settings.error.exitCode, settings.error.message);
 
   const { errors, warnings } = settingsOnly
     ? { errors: [], warnings: [] }
@@ -72,15 +73,8 @@ export async function checkSettings({
     ...warnings,
   ])
     if (warning !== undefined) say(`keyhold: warning: ${warning}`);
-  return report(errors);
-}
-
-type Failure = Pick<SettingsError, "message" | "exitCode">;
-
-/** Returns the exit code of the first error. */
-function report(errors: readonly Failure[]): number {
-  for (const { message } of errors) fail("usage", message);
-  return errors[0]?.exitCode ?? 0;
+  for (const error of errors) error.print();
+  if (errors[0] !== undefined) throw errors[0];
 }
 
 /** Assumes that the files with the peer secret and with the cluster's size are valid. */
@@ -95,7 +89,7 @@ function loadWithoutFiles(sources: SettingsSources): Result<NodeSettings, Settin
 /** Opens the node's files as a start does. */
 async function checkMachine(
   settings: NodeSettings,
-): Promise<{ readonly errors: readonly Failure[]; readonly warnings: readonly string[] }> {
+): Promise<{ readonly errors: readonly CommandError[]; readonly warnings: readonly string[] }> {
   const [{ openCertificates }, { openMasterKeys }, { readSuppliedToken }, { checkProviderFiles }] =
     await Promise.all([
       import("../../../server/certificates.ts"),
@@ -103,7 +97,7 @@ async function checkMachine(
       import("../../../server/first-admin.ts"),
       import("../../../server/identity-provider.ts"),
     ]);
-  const errors: Failure[] = [];
+  const errors: CommandError[] = [];
   const warnings: string[] = [];
   const ignore = (): void => {};
   const warn = (_: object, message: string): void => void warnings.push(message);
@@ -114,7 +108,9 @@ async function checkMachine(
     async () => void readSuppliedToken(settings),
     () => checkProviderFiles(settings, logger),
   ])
-    await read().catch((error: unknown) => errors.push({ message: messageOf(error), exitCode: 2 }));
+    await read().catch((error: unknown) =>
+      errors.push(new CommandError("usage", messageOf(error))),
+    );
   return { errors, warnings };
 }
 
@@ -129,12 +125,12 @@ function planOf({ members, clusterName, join, discovery }: NodeSettings): string
 }
 
 /**
- * `keyhold config print`. Returns the exit code. The output is a settings file. A secret that is set
- * appears as null, which a node rejects unless its environment has that secret.
+ * `keyhold config print`. The output is a settings file. A secret that is set appears as null, which
+ * a node rejects unless its environment has that secret.
  */
-export function printSettings(flags: Record<string, unknown>): number {
+export function printSettings(flags: Record<string, unknown>): void {
   const settings = settingsOfService(flags);
-  if (!settings.ok) return report([settings.error]);
+  if (!settings.ok) fail(settings.error.exitCode, settings.error.message);
   for (const name of Object.keys(options) as OptionName[]) {
     const source = settings.value.optionSources[name];
     const value = source === "peerSecretFile" ? "" : settings.value[name];
@@ -142,5 +138,4 @@ export function printSettings(flags: Record<string, unknown>): number {
     const line = `${name}: ${JSON.stringify(isHidden ? null : value)}`;
     writeLines([`${line.padEnd(40)} # ${source}${isHidden ? " (set, and hidden)" : ""}`]);
   }
-  return 0;
 }

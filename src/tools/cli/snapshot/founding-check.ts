@@ -1,5 +1,5 @@
 import { messageOf } from "../../../core/base/assert.ts";
-import { openLocation, readCatalog } from "../../../node/backup/catalog.ts";
+import { isOutage, openLocation, readCatalog } from "../../../node/backup/catalog.ts";
 import type { OfflineFounding } from "../../../node/backup/lineage-file.ts";
 import type { Location } from "../../../node/backup/location.ts";
 import {
@@ -8,15 +8,12 @@ import {
   type Origin,
 } from "../../../node/backup/restore-check.ts";
 import type { S3Settings } from "../../../node/backup/s3-location.ts";
-
-export class FoundingRejected extends Error {
-  override readonly name = "FoundingRejected";
-}
+import { fail } from "../terminal/command-error.ts";
 
 /**
  * The check before a cluster is founded, for a store that is made offline. Like a node, it lists
  * `source` and `KEYHOLD_BACKUP_TO`, and obeys `KEYHOLD_ABANDON_STORE`. Resolves with the highest
- * revision that is known, too. Rejects with FoundingRejected.
+ * revision that is known, too.
  */
 export async function checkFounding(
   { storeId, revision, logIndex }: Origin,
@@ -39,13 +36,13 @@ export async function checkFounding(
     if (location === undefined) continue;
     const catalog = await readCatalog(location).catch((error: unknown) => {
       const message = `cannot check ${location.url} for later backups: ${messageOf(error)}. If that location is lost, unset KEYHOLD_BACKUP_TO`;
-      throw new FoundingRejected(message, { cause: error });
+      fail(isOutage(error) ? "unavailable" : "usage", message);
     });
     listings.push({ node, url: location.url, catalog });
   }
 
   const founding = { origin: { storeId, revision, logIndex }, chosenBy, abandonStore };
   const blocker = foundingBlocker({ ...founding, node }, listings);
-  if (blocker !== undefined) throw new FoundingRejected(blocker.detail);
+  if (blocker !== undefined) fail("usage", blocker.detail);
   return { founding, known: Math.max(revision, highestRevision(listings)) };
 }

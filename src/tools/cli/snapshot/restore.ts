@@ -11,8 +11,8 @@ import { DirectoryExists, restoreCluster } from "../../../node/backup/restore.ts
 import { checkSnapshot, InvalidSnapshot } from "../../../node/backup/snapshot-reader.ts";
 import { verifyByRestoring } from "../../../node/backup/verify.ts";
 import { parseMembers } from "../../../node/settings/settings.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { fail, say } from "../terminal/messages.ts";
+import { CommandError, fail } from "../terminal/command-error.ts";
+import { say } from "../terminal/messages.ts";
 import { paragraph, writeLines } from "../terminal/output.ts";
 import { plural } from "../terminal/text.ts";
 import {
@@ -22,7 +22,7 @@ import {
   s3SettingsFrom,
   takeOverAdvice,
 } from "./flags.ts";
-import { checkFounding, FoundingRejected } from "./founding-check.ts";
+import { checkFounding } from "./founding-check.ts";
 import { removeOnSignal } from "./remove-on-signal.ts";
 
 export type RestoreFlags = SourceFlags &
@@ -31,9 +31,8 @@ export type VerifyFlags = SourceFlags & { readonly tempDir?: string };
 
 const keysOnly = "keys only, without tokens, roles, jobs, history or the audit log";
 
-export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
+export async function inspect(file: string, flags: SourceFlags): Promise<void> {
   const snapshot = await open(file, flags, { find: findCandidates, isCopy: true });
-  if (typeof snapshot === "string") return snapshot;
   const { head, keys, leasedKeys, valueBytes, heldLocks, leases, lastWriteAt, rows } = snapshot;
   writeLines([
     `${snapshot.url}: complete, checksum verified`,
@@ -53,13 +52,11 @@ export async function inspect(file: string, flags: SourceFlags): Promise<Exit> {
       "  contents   ",
     ),
   ]);
-  return "ok";
 }
 
 /** If a restore would have to choose between stores, verifies the newest backup of each. */
-export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
+export async function verify(file: string, flags: VerifyFlags): Promise<void> {
   const snapshot = await open(file, flags, { find: findCandidates });
-  if (typeof snapshot === "string") return snapshot;
   let cancelRemoval: (() => void) | undefined;
   try {
     const rows = await verifyByRestoring(snapshot, flags.tempDir ?? tmpdir(), (directory) => {
@@ -72,27 +69,22 @@ export async function verify(file: string, flags: VerifyFlags): Promise<Exit> {
     writeLines([
       `${snapshot.url}: revision ${snapshot.head.revision} restores with ${plural(rows.get("config") ?? 0, "key")}${rest}`,
     ]);
-    for (const rival of snapshot.rivals ?? []) {
-      const exit = await verify(`${snapshot.location.url}/${rival}`, flags);
-      if (exit !== "ok") return exit;
-    }
-    return "ok";
   } catch (error) {
-    if (error instanceof InvalidSnapshot) return fail("usage", `${snapshot.url} ${error.message}`);
-    if (isOutage(error))
-      return fail("unavailable", `cannot read ${snapshot.url}: ${messageOf(error)}`);
-    return fail(
+    if (error instanceof InvalidSnapshot) fail("usage", `${snapshot.url} ${error.message}`);
+    if (isOutage(error)) fail("unavailable", `cannot read ${snapshot.url}: ${messageOf(error)}`);
+    fail(
       "cannotWrite",
       `the trial restore failed: ${messageOf(error)}. --temp-dir chooses another directory for it`,
     );
   }
+  for (const rival of snapshot.rivals ?? [])
+    await verify(`${snapshot.location.url}/${rival}`, flags);
 }
 
-export async function restore(file: string, flags: RestoreFlags): Promise<Exit> {
+export async function restore(file: string, flags: RestoreFlags): Promise<void> {
   const members = parseMembers(flags.members);
-  if (!members.ok) return fail("usage", `--members: ${members.error}`);
+  if (!members.ok) fail("usage", `--members: ${members.error}`);
   const snapshot = await open(file, flags);
-  if (typeof snapshot === "string") return snapshot;
   const { head, keys, leasedKeys } = snapshot;
   const delaysLocks = flags.freeLocks !== true;
   try {
@@ -132,19 +124,16 @@ export async function restore(file: string, flags: RestoreFlags): Promise<Exit> 
     );
     say(takeOverAdvice(storeId, head.storeId));
     if (head.rowFormat === undefined) say(`The snapshot has ${keysOnly}.`);
-    return "ok";
   } catch (error) {
+    if (error instanceof CommandError)
+      fail(error.exitCode, `nothing was restored: ${error.message}`);
     if (error instanceof DirectoryExists)
-      return fail(
-        "usage",
-        `nothing was restored: ${error.message}. Choose another directory with --to`,
-      );
+      fail("usage", `nothing was restored: ${error.message}. Choose another directory with --to`);
     if (error instanceof InvalidSnapshot)
-      return fail("usage", `nothing was restored: ${snapshot.url} ${error.message}`);
-    if (isOutage(error instanceof FoundingRejected ? error.cause : error))
-      return fail("unavailable", `nothing was restored: ${messageOf(error)}`);
-    return fail(
-      error instanceof RangeError || error instanceof FoundingRejected ? "usage" : "cannotWrite",
+      fail("usage", `nothing was restored: ${snapshot.url} ${error.message}`);
+    if (isOutage(error)) fail("unavailable", `nothing was restored: ${messageOf(error)}`);
+    fail(
+      error instanceof RangeError ? "usage" : "cannotWrite",
       `nothing was restored: ${messageOf(error)}`,
     );
   }
@@ -162,30 +151,26 @@ function identityOf(
   return counts.map(([table, noun]) => plural(count(table) ?? 0, noun)).join(", ");
 }
 
-/**
- * Finds a snapshot and reads all of it, because corruption is often at the end. If that fails,
- * prints why and returns the exit.
- */
+/** Finds a snapshot and reads all of it, because corruption is often at the end. */
 async function open(
   file: string,
   flags: SourceFlags,
   { find = findSnapshot, isCopy = false } = {},
 ) {
   const keys = masterKeysOf(flags);
-  if (!keys.ok) return fail("usage", keys.error);
   let url = file;
   try {
     const { location, name, choice, rivals, warning } = await find(file, s3SettingsFrom(flags));
     if (choice !== undefined) say(`Reading ${name}. ${choice}.`);
     if (warning !== undefined) say(`Warning: reading ${name}. ${warning}.`);
     if (!file.endsWith(name)) url = `${location.url}/${name}`;
-    const source = { read: () => location.read(name), masterKeys: keys.value };
+    const source = { read: () => location.read(name), masterKeys: keys };
     const contents = await checkSnapshot(source, { isCopy });
-    if (keys.value !== undefined && !contents.isEncrypted)
+    if (keys !== undefined && !contents.isEncrypted)
       say(`${url} is not encrypted, so the encryption key cannot verify its origin.`);
     return { ...source, ...contents, location, url, rivals };
   } catch (error) {
-    return fail(
+    fail(
       isOutage(error) ? "unavailable" : "usage",
       error instanceof InvalidSnapshot
         ? `${url} ${error.message}`

@@ -12,8 +12,9 @@ import { encryptStream } from "../../../node/security/encrypted-stream.ts";
 import { syncPath } from "../../../node/storage/durable-writes.ts";
 import { tlsOf } from "../cluster/connection.ts";
 import type { Session } from "../cluster/session.ts";
-import { type Exit, exitCodes } from "../terminal/exit-codes.ts";
-import { fail, failWith, say } from "../terminal/messages.ts";
+import { CommandError, fail, failWith, valid } from "../terminal/command-error.ts";
+import { exitCodes } from "../terminal/exit-codes.ts";
+import { say } from "../terminal/messages.ts";
 import { plural } from "../terminal/text.ts";
 import { fetchSnapshot } from "./download.ts";
 import { type KeyFlags, masterKeysOf } from "./flags.ts";
@@ -32,27 +33,25 @@ export type SaveFlags = KeyFlags & {
 export async function save(
   { client, connection, flags }: Session<SaveFlags>,
   file: string,
-): Promise<Exit> {
+): Promise<void> {
   const isPiped = file === "-";
   if (isPiped && process.stdout.isTTY)
-    return fail("usage", "standard output is a terminal; redirect it, or name a file");
-  const tls = tlsOf(connection);
-  if (!tls.ok) return fail("usage", tls.error);
+    fail("usage", "standard output is a terminal; redirect it, or name a file");
+  const tls = valid(tlsOf(connection));
   const keys = masterKeysOf(flags);
-  if (!keys.ok) return fail("usage", keys.error);
-  const request = { isStale: flags.stale === true, timeoutMs: flags.timeout, tls: tls.value };
+  const request = { isStale: flags.stale === true, timeoutMs: flags.timeout, tls };
   const isFull = flags.keysOnly !== true;
   const download = await fetchSnapshot(connection, { ...request, isFull });
   if (!download.ok && download.error.code === "permission_denied" && isFull)
-    return fail(
+    fail(
       "denied",
       "no snapshot was saved: a full snapshot requires reading everything and managing identity, as the role admin allows. " +
         "Use such a token, or pass --keys-only to omit tokens, roles, jobs, history and the audit log",
     );
-  if (!download.ok) return failWith("snapshot download", download.error);
+  if (!download.ok) failWith("snapshot download", download.error);
   const { endpoint, body } = download.value;
   const checkHead = async (head: SnapshotHead) => {
-    if (keys.value === undefined) await checkClearText(head, client, endpoint);
+    if (keys === undefined) await checkClearText(head, client, endpoint);
   };
   const draft = `${file}.${process.pid}.part`;
   let handle: FileHandle | undefined;
@@ -63,7 +62,7 @@ export async function save(
     handle = isPiped ? undefined : await open(draft, "wx", 0o600);
     const reader = readSnapshot({ isCopy: true });
     const chunks = verifiedBy(reader, chunksOf(body), checkHead);
-    for await (const chunk of keys.value === undefined ? chunks : encryptStream(chunks, keys.value))
+    for await (const chunk of keys === undefined ? chunks : encryptStream(chunks, keys))
       await (handle === undefined ? writeOutput(chunk) : handle.writeFile(chunk));
     const contents = reader.end();
     if (handle !== undefined) {
@@ -73,30 +72,27 @@ export async function save(
       await syncPath(dirname(file));
     }
     say(
-      `${isPiped ? "Standard output" : file}: ${summaryOf(contents)} ${keys.value === undefined ? "Not encrypted" : `Encrypted with key ${keys.value.keyId}`}.`,
+      `${isPiped ? "Standard output" : file}: ${summaryOf(contents)} ${keys === undefined ? "Not encrypted" : `Encrypted with key ${keys.keyId}`}.`,
     );
     if (request.isStale) say(await staleWarning(client, connection.endpoints, contents.head));
-    return "ok";
   } catch (error) {
     await handle?.close().catch(() => undefined);
     await rm(draft, { force: true }).catch(() => undefined);
-    if (error instanceof KeyNeeded) return fail("usage", `no snapshot was saved: ${error.message}`);
-    if (error instanceof DownloadInterrupted || error instanceof InvalidSnapshot) {
-      const why =
-        "the node closed the connection or went down; check its log. A busy cluster drops snapshot downloads that are too slow";
-      return fail("unavailable", `no snapshot was saved: the download ${error.message}; ${why}`);
-    }
-    return fail("cannotWrite", `no snapshot was saved: cannot write ${file}: ${messageOf(error)}`);
+    if (error instanceof CommandError) throw error;
+    if (error instanceof InvalidSnapshot) failDownload(error.message);
+    fail("cannotWrite", `no snapshot was saved: cannot write ${file}: ${messageOf(error)}`);
   } finally {
     cancelRemoval?.();
   }
 }
 
-class KeyNeeded extends Error {
-  override readonly name = "KeyNeeded";
+function failDownload(what: string): never {
+  const why =
+    "the node closed the connection or went down; check its log. A busy cluster drops snapshot downloads that are too slow";
+  fail("unavailable", `no snapshot was saved: the download ${what}; ${why}`);
 }
 
-/** Rejects with KeyNeeded unless the cluster is known to keep its own data in clear text. */
+/** Fails unless the cluster is known to keep its own data in clear text. */
 async function checkClearText(
   head: SnapshotHead,
   client: KeyholdClient,
@@ -108,14 +104,16 @@ async function checkClearText(
   if (requires === undefined) {
     const status = await client.cluster.status({ endpoint });
     if (!status.ok)
-      throw new KeyNeeded(
-        `cannot find out whether the cluster is encrypted, because its status is unavailable (${status.error.code}). ${advice}, or use a token with read:cluster`,
+      fail(
+        "usage",
+        `no snapshot was saved: cannot find out whether the cluster is encrypted, because its status is unavailable (${status.error.code}). ${advice}, or use a token with read:cluster`,
       );
     requires = status.value.clusterRequires;
   }
   if (requires?.includes("encryption"))
-    throw new KeyNeeded(
-      `the cluster is encrypted at rest, and the file would be in clear text. ${advice}`,
+    fail(
+      "usage",
+      `no snapshot was saved: the cluster is encrypted at rest, and the file would be in clear text. ${advice}`,
     );
 }
 
@@ -152,16 +150,11 @@ async function staleWarning(
   );
 }
 
-/** The connection closed before the response was complete. */
-class DownloadInterrupted extends Error {
-  override readonly name = "DownloadInterrupted";
-}
-
 async function* chunksOf(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   try {
     yield* body;
-  } catch (cause) {
-    throw new DownloadInterrupted("is incomplete", { cause });
+  } catch {
+    failDownload("is incomplete");
   }
 }
 

@@ -2,8 +2,8 @@ import { messageOf } from "../../../core/base/assert.ts";
 import { isOutage, openLocation } from "../../../node/backup/catalog.ts";
 import { describeStore, mayWrite, type Ownership } from "../../../node/backup/ownership.ts";
 import { readOwnership, recordTakeover, storesStoppedBy } from "../../../node/backup/takeover.ts";
-import type { Exit } from "../terminal/exit-codes.ts";
-import { confirm, fail, say } from "../terminal/messages.ts";
+import { CommandError, fail } from "../terminal/command-error.ts";
+import { confirm, say } from "../terminal/messages.ts";
 import { type S3Flags, s3SettingsFrom } from "./flags.ts";
 
 export type TakeOverFlags = S3Flags & {
@@ -12,10 +12,10 @@ export type TakeOverFlags = S3Flags & {
   readonly yes?: true;
 };
 
-export async function takeOverLocation(url: string, flags: TakeOverFlags): Promise<Exit> {
+export async function takeOverLocation(url: string, flags: TakeOverFlags): Promise<void> {
   const { store: storeId } = flags;
   if (storeId === flags.replaces || !/^[0-9a-f]{16}$/.test(storeId))
-    return fail(
+    fail(
       "usage",
       "--store must be the id of the new store, and --replaces that of the old one. An id has 16 hexadecimal digits",
     );
@@ -25,7 +25,7 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
     const known = new Set([...before.candidates, ...before.users.keys(), ...before.replaced]);
     const named = flags.replaces ?? storeId;
     if (!known.has(named))
-      return fail(
+      fail(
         "usage",
         `${url} has no file of store ${named} (its stores: ${[...known].join(", ") || "none"}). ` +
           "Name the location of the old nodes, the new store in --store, and the old one in --replaces",
@@ -35,7 +35,7 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
     // An id without a file may be mistyped. The real new store must not be stopped for it.
     const unnamed = known.has(storeId) ? undefined : stops.find((id) => id !== replaces);
     if (unnamed !== undefined)
-      return fail(
+      fail(
         "usage",
         `${url} has no file of store ${storeId}, and belongs to store ${unnamed}. To stop that store, name it in --replaces`,
       );
@@ -44,22 +44,21 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
     // A script has no terminal, and is never asked.
     const asks = flags.yes !== true && process.stdin.isTTY && process.stderr.isTTY;
     if (asks && before.owner !== storeId && !(await confirm("Take over?")))
-      return fail("failed", "nothing was changed");
+      fail("failed", "nothing was changed");
     if ((await readOwnership(location)).takeover !== before.takeover)
-      return fail("usage", `nothing was changed, because another store has just taken ${url} over`);
+      fail("usage", `nothing was changed, because another store has just taken ${url} over`);
 
     await recordTakeover(location, before, { storeId, replaces, wallTimeMs: Date.now() });
     const { owner } = await readOwnership(location);
-    if (owner !== storeId)
-      return fail("usage", `store ${owner} has taken ${url} over at the same time`);
+    if (owner !== storeId) fail("usage", `store ${owner} has taken ${url} over at the same time`);
     say(
       `Store ${storeId} owns ${location.url}. The nodes of a replaced store stop granting locks when they next list it.`,
     );
     if (before.replaced.includes(storeId))
       say(`Remove KEYHOLD_TAKE_OVER_FROM=${storeId} wherever it is set: it names the owner again.`);
-    return "ok";
   } catch (error) {
-    return fail(
+    if (error instanceof CommandError) throw error;
+    fail(
       isOutage(error) ? "unavailable" : "cannotWrite",
       `the takeover of ${url} is not complete: ${messageOf(error)}. Correct that, and run this command again`,
     );

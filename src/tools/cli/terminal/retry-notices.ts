@@ -1,6 +1,7 @@
 // Notices on stderr that explain why a command is waiting.
 import type { ClientHooks, RetryEvent } from "../../../../openapi/client/index.ts";
-import { type Failure, say } from "./messages.ts";
+import type { Failure } from "./failure.ts";
+import { say } from "./messages.ts";
 
 /** A call that takes longer than this gets a notice. */
 const slowCallMs = 1_500;

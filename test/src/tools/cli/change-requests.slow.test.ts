@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../../../../src/core/machine/versions.ts";
-import { failWith } from "../../../../src/tools/cli/terminal/messages.ts";
+import { errorOf } from "../../../../src/tools/cli/terminal/command-error.ts";
 import { commentFor } from "../../../../src/tools/shared/changes/change-requests.ts";
 import { type GuardedApi, startGuardedApi } from "../../../kit/api/guarded-api.ts";
 import { until } from "../../../kit/until.ts";
@@ -405,9 +405,9 @@ test("a valid JWT without a principal gets no hint about passing a token", () =>
   const printed = vi.spyOn(console, "error").mockImplementation(() => {});
   onTestFinished(() => printed.mockRestore());
   const detail = "The token is valid, but its principal jwt:7 does not exist.";
-  failWith("identity lookup", { code: "unauthenticated", detail, principal: "jwt:7" });
+  errorOf("identity lookup", { code: "unauthenticated", detail, principal: "jwt:7" }).print();
   expect(printed).toHaveBeenLastCalledWith(expect.stringMatching(/\(unauthenticated\)$/));
-  failWith("identity lookup", { code: "unauthenticated", detail: "Send a valid token." });
+  errorOf("identity lookup", { code: "unauthenticated", detail: "Send a valid token." }).print();
   expect(printed).toHaveBeenLastCalledWith(expect.stringContaining("admin-token"));
 });
 

@@ -11,21 +11,21 @@ const said = () => vi.mocked(say).mock.calls.flat();
 test("a later layer without keys is named once, and the others are merged", () => {
   const merge = createMerge(["s/default/", "s/prdo/"], { layer: ["s/prdo/"] });
   merge(stored);
-  expect(merge(stored).value.get("port")?.value).toBe(1);
+  expect(merge(stored).get("port")?.value).toBe(1);
   expect(said()).toEqual([expect.stringContaining('"s/prdo/" has no keys')]);
 });
 
 test("a first layer without keys is an error", () => {
-  expect(createMerge(["s/bsae/", "s/default/"], { layer: ["s/default/"] })(stored).error).toEqual({
-    exit: "notFound",
-    text: "there are no keys under s/bsae/",
-  });
+  const merge = createMerge(["s/bsae/", "s/default/"], { layer: ["s/default/"] });
+  expect(() => merge(stored)).toThrow(
+    expect.objectContaining({ exitCode: 3, message: "there are no keys under s/bsae/" }),
+  );
 });
 
 test("a single prefix needs its slash only if it matches other keys too", () => {
   const merge = createMerge(["s/default"], {});
-  expect(merge(stored).ok).toBe(true);
-  expect(merge(new Map([...stored, ["s/defaults/url", { value: 1 }]])).error.text).toContain(
+  expect(merge(stored).size).toBe(1);
+  expect(() => merge(new Map([...stored, ["s/defaults/url", { value: 1 }]]))).toThrow(
     "pass s/default/",
   );
 });

@@ -1,9 +1,8 @@
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { runHeld } from "../../../../src/tools/cli/programs/lock-run.ts";
 import { block } from "../../../kit/block.ts";
 
 test("a job that passed its deadline while the CLI was suspended has lost the lock, despite a renewal", async () => {
-  using _quiet = vi.spyOn(console, "error").mockReturnValue();
   let remainingMs = 100;
   const hold = {
     name: "paused",
@@ -23,5 +22,8 @@ test("a job that passed its deadline while the CLI was suspended has lost the lo
   remainingMs = 60_000;
   // The watchdog has not heard of the renewal yet.
   block(400);
-  expect(await running).toBe("lockLost");
+  await expect(running).rejects.toMatchObject({
+    exitCode: 75,
+    message: "the lock paused was lost, so the program was stopped: the process was paused",
+  });
 });

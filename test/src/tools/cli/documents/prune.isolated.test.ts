@@ -39,14 +39,18 @@ async function replaceKeys(failing) {
     deleted.push(...writes.filter((write) => write.delete));
     return ok({ succeeded: true, revision: 2 });
   };
-  const { exit } = await writeSteps({ config: { transact } }, transactionsOf(steps), undefined);
+  const writer = { client: { config: { transact } }, revisions: new Map() };
+  const exit = await writeSteps(writer, transactionsOf(steps)).then(
+    () => 0,
+    (error) => error.exitCode,
+  );
   return { exit, deleted: deleted.length };
 }
 
 test.each([
-  ["new/0", { exit: "conflict", deleted: 0 }],
-  ["new/99", { exit: "conflict", deleted: 0 }],
-  ["no key", { exit: "ok", deleted: 100 }],
+  ["new/0", { exit: 4, deleted: 0 }],
+  ["new/99", { exit: 4, deleted: 0 }],
+  ["no key", { exit: 0, deleted: 100 }],
 ])("keys are pruned only once every value is written, when %s fails", async (failing, outcome) => {
   expect(await replaceKeys(failing)).toEqual(outcome);
 });
@@ -83,8 +87,10 @@ test.each([
   ["a misspelled section", "others:\n  app/b: {contentType: text/plain, value: x}\n", "others"],
   ["a section that is a list", "other:\n  - app/b: {contentType: text/plain, value: x}\n", "other"],
 ])("an export with %s is rejected", async (_, body, field) => {
-  expect(await planExport(body, {})).toEqual({ exit: "usage" });
-  expect(printed).toContain(`field ${field},`);
+  await expect(planExport(body, {})).rejects.toMatchObject({
+    exitCode: 2,
+    message: expect.stringContaining(`field ${field},`),
+  });
 });
 
 test("a key that was removed from an export is pruned", async () => {

@@ -8,6 +8,7 @@ import {
   retryAfterMsOf,
   unusedProxyWarning,
 } from "../../../../../src/tools/cli/notify/webhook.ts";
+import { expected } from "../../../../../src/tools/cli/terminal/command-error.ts";
 import { type GuardedApi, startGuardedApi } from "../../../../kit/api/guarded-api.ts";
 import { until } from "../../../../kit/until.ts";
 import { must } from "../../../../openapi/client/test-cluster-clients.ts";
@@ -72,7 +73,9 @@ async function start(
     signal: controller.signal,
     say: (line) => logged.push(line),
     ...options,
-  }).finally(() => client.close());
+  })
+    .catch(expected)
+    .finally(() => client.close());
   const stop = async () => {
     controller.abort();
     await ended;
@@ -568,7 +571,10 @@ test("a checkpoint of another store is reported before the changes of this one",
 test("an invalid checkpoint stops the notifier", async () => {
   await must(admin.config.put("keyhold/notify/i", "latest"));
   const { ended } = await start("i", (await startReceiver()).url);
-  expect(await ended).toMatchObject({ error: expect.stringContaining("not a valid checkpoint") });
+  expect(await ended).toMatchObject({
+    exitCode: 4,
+    message: expect.stringContaining("not a valid checkpoint"),
+  });
 });
 
 test.each([

@@ -375,8 +375,8 @@ function exercise(open: () => Promise<Opened>): void {
     const connection = connectRedis(opened.url);
     const read = await readRedis(connection, { match: `i${prefixId}:*`, strip: `i${prefixId}:` });
     connection.disconnect();
-    expect(read.ok && read.value.others).toEqual([`i${prefixId}:hash`]);
-    expect(read.ok && Object.fromEntries(read.value.entries)).toEqual({
+    expect(read.others).toEqual([`i${prefixId}:hash`]);
+    expect(Object.fromEntries(read.entries)).toEqual({
       a: { value: { b: 1 } },
       c: { value: "text" },
       line: { value: "20\n" },

@@ -9,6 +9,7 @@ import { createTestCluster, type TestCluster } from "../../../../../src/server/t
 import { runBridge } from "../../../../../src/tools/cli/redis/bridge.ts";
 import { connectRedis } from "../../../../../src/tools/cli/redis/connection.ts";
 import { readRedis } from "../../../../../src/tools/cli/redis/redis-entries.ts";
+import { expected } from "../../../../../src/tools/cli/terminal/command-error.ts";
 import { freePorts } from "../../../../kit/ports.ts";
 import { hasRedisServer, startRedisServer } from "../../../../kit/redis-server.ts";
 
@@ -41,7 +42,7 @@ function bridge(url: string, prefix: string, into = "m:") {
     signal: stop.signal,
     say,
     counts,
-  });
+  }).catch(expected);
   onTestFinished(async () => {
     stop.abort();
     await ended;
@@ -52,9 +53,12 @@ function bridge(url: string, prefix: string, into = "m:") {
 
 async function imported(url: string, strip = "") {
   const redis = connectRedis(url);
-  const read = await readRedis(redis, { match: "*", strip });
-  redis.disconnect();
-  return read.ok ? [...read.value.entries.keys()].sort() : read.error;
+  return readRedis(redis, { match: "*", strip })
+    .then(
+      ({ entries }) => [...entries.keys()].sort(),
+      (error) => error.message,
+    )
+    .finally(() => redis.disconnect());
 }
 
 async function replicated() {
@@ -139,7 +143,8 @@ describe.skipIf(!hasRedisServer)("with redis-server", () => {
     expect(await imported(`${url}/2`)).toContain(missing);
     expect(await imported(`${url}/cache`)).toContain("must be a number");
     expect(await bridge(`${url}/2`, "db/").ended).toMatchObject({
-      error: { exit: "usage", why: expect.stringContaining(missing) },
+      exitCode: 2,
+      message: expect.stringContaining(missing),
     });
     bridge(`${url}/1`, "db/");
     await eventually(() => imported(`${url}/1`)).toContain("m:db/a");
@@ -180,7 +185,8 @@ describe.skipIf(!hasRedisServer)("with redis-server", () => {
 
     await client.config.put("sharded/x", 1);
     expect(await bridge(a.url, "sharded/").ended).toMatchObject({
-      error: { why: expect.stringContaining("needs a hash tag") },
+      exitCode: 2,
+      message: expect.stringContaining("needs a hash tag"),
     });
     bridge(a.url, "sharded/", "{a}:");
     await eventually(() => b.redis.get("{a}:sharded/x")).toBe("1");

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { fail, say } from "../../../../../src/tools/cli/terminal/messages.ts";
+import { CommandError } from "../../../../../src/tools/cli/terminal/command-error.ts";
+import { say } from "../../../../../src/tools/cli/terminal/messages.ts";
 import { wrapMessage } from "../../../../../src/tools/cli/terminal/text.ts";
 
 test.each([
@@ -27,6 +28,6 @@ test.each([
   vi.spyOn(process, "stderr", "get").mockReturnValue({ ...stream, hasColors: () => false });
   const written = vi.spyOn(console, "error").mockImplementation(() => {});
   say("one two three four\n");
-  fail("usage", "one two three");
+  new CommandError("usage", "one two three").print();
   expect(written.mock.calls.flat()).toEqual(expected);
 });

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { failWith } from "../../../../../src/tools/cli/terminal/messages.ts";
+import { errorOf } from "../../../../../src/tools/cli/terminal/command-error.ts";
 import {
   noticeWatchStatus,
   retryNotices,
@@ -61,20 +61,20 @@ test("a watch prints one notice when each outage begins, and one when it ends", 
 });
 
 test("the hint for a lack of current values is about the quorum", () => {
-  failWith("app/", {
+  errorOf("app/", {
     code: "unreachable",
     subcode: "not_current",
     detail: "no node responded within 10 ms with current values",
-  });
+  }).print();
   expect(messages).toEqual([expect.stringMatching(/\(unreachable\); `keyhold status` .* quorum$/)]);
 });
 
 test("the hint for a call that ended at a dead node is about what another node responded", () => {
-  failWith("x", { code: "unreachable", subcode: "no_leader", detail: "ECONNREFUSED" });
+  errorOf("x", { code: "unreachable", subcode: "no_leader", detail: "ECONNREFUSED" }).print();
   expect(messages).toEqual([expect.stringMatching(/\(unreachable\); a quorum of voters must/)]);
 });
 
 test("the words in an error, which may be another client's, do not choose its hint", () => {
-  failWith("x", { code: "lock_held", detail: "held by certificate verification failed" });
+  errorOf("x", { code: "lock_held", detail: "held by certificate verification failed" }).print();
   expect(messages).toEqual([expect.stringContaining("(lock_held); wait for it")]);
 });

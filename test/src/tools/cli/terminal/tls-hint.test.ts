@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../../../openapi/client/index.ts";
-import { failWith } from "../../../../../src/tools/cli/terminal/messages.ts";
+import { errorOf } from "../../../../../src/tools/cli/terminal/command-error.ts";
 
 test.each([
   ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", "--ca"],
@@ -29,7 +29,7 @@ test.each([
   });
 
   const first = await client.config.put("a", 1);
-  for (const { error } of [first, second]) failWith("a", error);
+  for (const { error } of [first, second]) errorOf("a", error).print();
   expect(printed.mock.calls.flat()).toEqual([
     expect.stringMatching(`\\(outcome_unknown\\); .*${advice}`),
     expect.stringMatching(`was not sent.*\\(unreachable\\); .*${advice}`),
