@@ -92,6 +92,26 @@ test.each([
   expect([ended.status, ended.stdout.trim()]).toEqual([0, "chosen"]);
 });
 
+test.each(["lock run", "elect run"])(
+  "`%s` reports a broken lock once, and exits with 75",
+  async (line) => {
+    const name = line.replace(" ", "-");
+    for (const rest of ["true", "exec sleep 600"])
+      expect(
+        await keyhold(
+          `${line} ${name} --ttl 3s`,
+          `keyhold lock break ${name} >/dev/null 2>&1; ${rest}`,
+        ),
+      ).toEqual({
+        status: 75,
+        stdout: "",
+        stderr: expect.stringMatching(
+          /^keyhold: the (program ended with code 0|lock .* was lost).*\n$/,
+        ),
+      });
+  },
+);
+
 test("a wait that times out names the lock that is held, and its holder", async () => {
   const script = "! keyhold lock run busy/a --also busy/b --wait 100ms -- true 2>&1";
   expect(await outputOf("lock run busy/b --owner ann", script)).toMatch(
