@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
 import { clusterVersionSupported } from "../../../../src/core/machine/versions.ts";
+import { clientFor, withApprovalFlags } from "../../../../src/tools/cli/cluster/approval.ts";
 import { Command } from "../../../../src/tools/cli/command.ts";
 import { reportsOf } from "../../../../src/tools/cli/notify/notifications.ts";
 import { slackMessage } from "../../../../src/tools/cli/notify/slack.ts";
@@ -160,6 +161,47 @@ test.each([
   const [name, ...args] = line.split(" ");
   const { status, stderr } = await runAs(proposer, name, ...args, "--propose");
   expect([status === 0, stderr]).toEqual([false, expect.stringContaining(message)]);
+});
+
+test("a method that no subcommand calls yet gets the override, and its error the advice", async () => {
+  await protect("prod/update/");
+  const update = (...args: string[]) => {
+    const command = withApprovalFlags(new Command()).parse(args, { from: "user" });
+    return clientFor(command, client).config.update("prod/update/n", ({ value }) => value + 5, {
+      comment: "more",
+    });
+  };
+  expect((await update()).error).toMatchObject({
+    code: "approval_required",
+    hint: expect.stringContaining("--override"),
+  });
+  unwrap(await update("--override", "INC-7"));
+  expect(unwrap(await client.config.get("prod/update/n"))).toMatchObject({
+    value: 7,
+    comment: "more",
+    override: { reason: "INC-7" },
+  });
+});
+
+test.each([["--override", "INC-8"], ["--dry-run"], ["--prefix", "prod/"]])(
+  "import rejects %s before redis, where it would have no effect",
+  async (flag, ...value) => {
+    expect(
+      await keyhold("import", flag, ...value, "redis", "--from", "redis://127.0.0.1:1"),
+    ).toEqual({
+      status: 2,
+      stdout: "",
+      stderr: `keyhold: pass ${flag} after \`import redis\``,
+    });
+  },
+);
+
+test("import takes a connection flag before redis", async () => {
+  const args = ["--endpoints", guarded.on.url, "redis", "--from", "redis://127.0.0.1:1"];
+  expect(await keyhold("import", ...args)).toMatchObject({
+    status: 5,
+    stderr: expect.stringContaining("cannot read from Redis"),
+  });
 });
 
 test("an override that puts a key on a lease says so in its audit record and its notification", async () => {
