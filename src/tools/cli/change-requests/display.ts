@@ -198,6 +198,6 @@ function textOf(content: Content): string {
   if (content === undefined || content.contentType === deletionType) return "";
   const { value, contentType } = content;
   if (value instanceof Uint8Array)
-    return `${textInBytes(value) ?? `base64: ${Buffer.from(value).toString("base64")}`}\n`;
+    return `${textInBytes(value) ?? `base64: ${value.toBase64()}`}\n`;
   return `${isJson(contentType) ? jsonAsWritten.stringify(value, undefined, 2) : String(value)}\n`;
 }

@@ -94,9 +94,7 @@ export function reportsOf(events: readonly ConfigEvent[], context: Context): rea
   const reports = new Map<string, Report>();
   const add = (type: Report["type"], change: Change, more: Partial<Report> = {}) => {
     const group = `${type} ${more.request?.id}`;
-    const report = reports.get(group) ?? { type, changes: [], ...more };
-    reports.set(group, report);
-    report.changes.push(change);
+    reports.getOrInsert(group, { type, changes: [], ...more }).changes.push(change);
   };
 
   for (const event of events) {

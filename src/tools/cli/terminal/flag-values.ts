@@ -103,13 +103,29 @@ export function moment(text: string): Moment {
   const [, day, time = "00:00"] =
     /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?))?$/.exec(text) ??
     [];
-  const timeMs = Date.parse(`${day}T${time}`);
-  // Date.parse turns February 30 into a day in March.
-  if (day === undefined || Number.isNaN(timeMs) || !new Date(day).toISOString().startsWith(day))
+  const timeMs = day === undefined ? undefined : timeOn(day, `T${time}`);
+  if (timeMs === undefined)
     throw new InvalidArgumentError(
       "Expected a revision, an age such as 15m or 2d, a time of today such as 9:00 or 9:00:30, or a date and time such as 2026-11-21T08:00Z.",
     );
   return past(timeMs);
+}
+
+/**
+ * Returns the Unix milliseconds of an ISO date and the time after it, or undefined if either does not
+ * exist. Without an offset, a time is local, and one in a gap of daylight saving time moves forward.
+ *
+ * Temporal checks the date, because Date turns February 30 into a day in March. Date finds the instant,
+ * because Temporal has no local time zone if TZ is empty, and rejects 24:00.
+ */
+export function timeOn(day: string, time: string): number | undefined {
+  try {
+    const timeMs = Date.parse(Temporal.PlainDate.from(day).toString() + time);
+    return Number.isNaN(timeMs) ? undefined : timeMs;
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
 }
 
 function past(timeMs: number): Moment {

@@ -177,7 +177,7 @@ export function formatList(names: readonly string[], lengthMax: number): string 
 }
 
 function bytesAsBase64(_name: string, value: unknown): unknown {
-  return value instanceof Uint8Array ? { base64: Buffer.from(value).toString("base64") } : value;
+  return value instanceof Uint8Array ? { base64: value.toBase64() } : value;
 }
 
 function writeLine(text: string): void {

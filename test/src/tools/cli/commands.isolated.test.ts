@@ -288,6 +288,20 @@ test("a time of today may have seconds, and the error shows that form", () => {
   expect(() => moment("19:50:60")).toThrow("9:00:30");
 });
 
+test.each([
+  ["Europe/Berlin", "2024-02-29", "2024-02-28T23:00:00.000Z"],
+  ["Europe/Berlin", "2024-03-31 02:30", "2024-03-31T01:30:00.000Z"],
+  ["Europe/Berlin", "2024-10-27T02:30", "2024-10-27T00:30:00.000Z"],
+  ["Europe/Berlin", "2024-01-05T24:00Z", "2024-01-06T00:00:00.000Z"],
+  ["Europe/Berlin", "2024-01-05T08:00:01.2345678901+0530", "2024-01-05T02:30:01.234Z"],
+  ["JST-9", "2024-01-05T08:00", "2024-01-04T23:00:00.000Z"],
+  ["", "2024-01-05T08:00", "2024-01-05T08:00:00.000Z"],
+])("with TZ=%s, the time %s is %s", (zone, text, instant) => {
+  vi.stubEnv("TZ", zone);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(moment(text)).toEqual({ timeMs: Date.parse(instant) });
+});
+
 function fileWith(name: string, text: string) {
   writeFileSync(join(directory, name), text);
   return join(directory, name);
