@@ -49,10 +49,7 @@ export async function save(
         "Use such a token, or pass --keys-only to omit tokens, roles, jobs, history and the audit log",
     );
   if (!download.ok) failWith("snapshot download", download.error);
-  const { endpoint, body } = download.value;
-  const checkHead = async (head: SnapshotHead) => {
-    if (keys === undefined) await checkClearText(head, client, endpoint);
-  };
+
   const draft = `${file}.${process.pid}.part`;
   let handle: FileHandle | undefined;
   // A reader that closes the pipe ends the process at once, and has no complete backup then.
@@ -61,7 +58,7 @@ export async function save(
   try {
     handle = isPiped ? undefined : await open(draft, "wx", 0o600);
     const reader = readSnapshot({ isCopy: true });
-    const chunks = verifiedBy(reader, chunksOf(body), checkHead);
+    const chunks = verifiedBy(reader, chunksOf(download.value), keys !== undefined);
     for await (const chunk of keys === undefined ? chunks : encryptStream(chunks, keys))
       await (handle === undefined ? writeOutput(chunk) : handle.writeFile(chunk));
     const contents = reader.end();
@@ -93,27 +90,11 @@ function failDownload(what: string): never {
 }
 
 /** Fails unless the cluster is known to keep its own data in clear text. */
-async function checkClearText(
-  head: SnapshotHead,
-  client: KeyholdClient,
-  endpoint: string,
-): Promise<void> {
-  const advice = "Pass the cluster's key with --encryption-key-file or KEYHOLD_ENCRYPTION_KEY_FILE";
-  let requires: readonly string[] | undefined = head.requires;
-  // A node before 2.0.0 says it only in its status.
-  if (requires === undefined) {
-    const status = await client.cluster.status({ endpoint });
-    if (!status.ok)
-      fail(
-        "usage",
-        `no snapshot was saved: cannot find out whether the cluster is encrypted, because its status is unavailable (${status.error.code}). ${advice}, or use a token with read:cluster`,
-      );
-    requires = status.value.clusterRequires;
-  }
-  if (requires?.includes("encryption"))
+function checkClearText({ requires }: SnapshotHead): void {
+  if (requires === undefined || requires.includes("encryption"))
     fail(
       "usage",
-      `no snapshot was saved: the cluster is encrypted at rest, and the file would be in clear text. ${advice}`,
+      "no snapshot was saved: the cluster is encrypted at rest, and the file would be in clear text. Pass the cluster's key with --encryption-key-file or KEYHOLD_ENCRYPTION_KEY_FILE",
     );
 }
 
@@ -158,15 +139,15 @@ async function* chunksOf(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Ar
   }
 }
 
-/** Yields nothing beyond the first line before `checkHead` has resolved. */
+/** Yields nothing beyond the first line if the output needs encryption and lacks it. */
 async function* verifiedBy(
   reader: SnapshotReader,
   chunks: AsyncIterable<Uint8Array>,
-  checkHead: (head: SnapshotHead) => Promise<void>,
+  isEncrypted: boolean,
 ): AsyncIterable<Uint8Array> {
   for await (const chunk of chunks) {
     const [line] = reader.take(chunk);
-    if (line?.kind === "keyhold") await checkHead(line);
+    if (line?.kind === "keyhold" && !isEncrypted) checkClearText(line);
     yield chunk;
   }
 }

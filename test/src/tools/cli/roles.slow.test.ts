@@ -146,20 +146,6 @@ test.each([
   },
 );
 
-test("below cluster version 15, the SDK's expect fails, and the CLI still changes access", async () => {
-  const { service } = guarded.on;
-  const status = service.status.bind(service);
-  vi.spyOn(service, "status").mockImplementation(() => ({ ...status(), clusterVersion: 14 }));
-  const put = await client.identity.putRole("mixed", [], { expect: "absent" });
-  expect(put.error?.code).toBe("invalid_request");
-  for (const line of [
-    "role set mixed read:audit",
-    "role grant mixed read:lock",
-    "token create m --role mixed",
-  ])
-    expect((await keyhold(...line.split(" "))).status).toBe(0);
-});
-
 test("a caller that may manage identity but not read it can set a role", async () => {
   const token = await guarded.principal([{ kind: "identity", verbs: ["manage"], prefix: "" }]);
   expect(await runAs(token, "role", "set", "blind", "read:audit")).toMatchObject({
@@ -202,9 +188,7 @@ test("a stored misspelled grant does not block other changes, and doctor names i
   const options = { caller: thisNode, requestId: null, timeoutMs: 5_000 };
   await guarded.on.service.execute({ kind: "rolePut", name: "old", grants: stored }, options);
   expect((await keyhold("role", "grant", "old", "read:audit")).status).toBe(0);
-  const { service } = guarded.on;
-  const status = service.status.bind(service);
-  vi.spyOn(service, "status").mockImplementation(() => ({ ...status(), clusterVersion: 14 }));
+
   for (const verb of ["grant", "revoke"])
     expect((await keyhold("role", verb, "old", "read:lock")).status).toBe(0);
   expect((await keyhold("role", "grant", "old", "read:config:new/")).status).toBe(2);

@@ -51,7 +51,7 @@ export function row(name: string, state: string, more = {}) {
     id: name,
     connection: `${name}-1`,
     name,
-    release: "1.3.0",
+    release: "2.0.0",
     node: "n1",
     transport: "socket",
     connectedAtMs: 0,
