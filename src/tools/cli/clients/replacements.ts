@@ -16,11 +16,11 @@ export function unreplaced(clients: readonly ConnectedClient[]): readonly Connec
       .filter(({ departure }) => departure !== undefined)
       .sort((a, b) => newAfterMs(b) - newAfterMs(a)),
   );
-  const free = new Set(clients.toSorted((a, b) => startOf(b) - startOf(a)));
+  const free = new Set(clients.toSorted((a, b) => b.startedAtMs - a.startedAtMs));
   for (const needsSameName of [true, false])
     for (const old of left)
       for (const next of free) {
-        if (startOf(next) <= newAfterMs(old)) break;
+        if (next.startedAtMs <= newAfterMs(old)) break;
         // One that has closed in turn holds the place only through a successor of its own.
         if (next.departure?.closed && left.has(next)) continue;
         if ((needsSameName && next.name !== old.name) || !watchesAsMuch(next, old)) continue;
@@ -31,14 +31,10 @@ export function unreplaced(clients: readonly ConnectedClient[]): readonly Connec
   return [...left].filter(({ departure }) => departure?.closed === false);
 }
 
-export function startOf({ startedAtMs, connectedAtMs }: ConnectedClient): number {
-  return startedAtMs ?? connectedAtMs;
-}
-
 /** A client that started nearer to the start of `old` than to its end is a replica beside it. */
 function newAfterMs(old: ConnectedClient): number {
-  const endMs = Math.max(startOf(old), old.departure?.atMs ?? 0);
-  return Math.max((startOf(old) + endMs) / 2, endMs - overlapMsMax);
+  const endMs = Math.max(old.startedAtMs, old.departure?.atMs ?? 0);
+  return Math.max((old.startedAtMs + endMs) / 2, endMs - overlapMsMax);
 }
 
 /** The single keys of a live config are references, which change with the values. */

@@ -11,7 +11,7 @@ import {
   listClients,
 } from "../../shared/doctor/client-list.ts";
 import { exitOf } from "../terminal/exit-codes.ts";
-import { startOf, unreplaced } from "./replacements.ts";
+import { unreplaced } from "./replacements.ts";
 
 /** `disconnected`: it has vanished without closing, and has not reported again on any node. */
 export type AwaitedClient = ConnectedClient & { readonly disconnected?: true };
@@ -42,7 +42,7 @@ export class ClientTracker {
   #hasUnlisted: boolean | undefined;
 
   /** `elapsedMs` is the time from the first list to the request for this one. */
-  update({ departed = [], ...list }: ClientList, elapsedMs: number): Progress {
+  update({ departed, ...list }: ClientList, elapsedMs: number): Progress {
     this.#hasUnlisted ??= list.missing.length > 0;
     for (const client of [...list.items, ...departed])
       this.#startsMs.set(client.id, this.#startOf(client));
@@ -82,7 +82,7 @@ export class ClientTracker {
   }
 
   #startOf(client: ConnectedClient): number {
-    return Math.min(startOf(client), this.#startsMs.get(client.id) ?? Number.POSITIVE_INFINITY);
+    return Math.min(client.startedAtMs, this.#startsMs.get(client.id) ?? Number.POSITIVE_INFINITY);
   }
 
   /** After a move, one live config can be current before another has reopened its watch. */

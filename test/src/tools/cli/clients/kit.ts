@@ -55,6 +55,7 @@ export function row(name: string, state: string, more = {}) {
     node: "n1",
     transport: "socket",
     connectedAtMs: 0,
+    startedAtMs: more.connectedAtMs ?? 0,
     prefixes: ["shop/"],
     keys: [],
     state,
@@ -69,5 +70,5 @@ export function rejecting(name: string, ...keys: string[]) {
 }
 
 export function page(items: object[], more = {}) {
-  return { storeId: "s1", revision: 7, items, cursor: null, missing: [], ...more };
+  return { storeId: "s1", revision: 7, items, departed: [], cursor: null, missing: [], ...more };
 }
