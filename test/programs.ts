@@ -7,8 +7,8 @@ const prefix =
   process.env["TEST_PROGRAMS_DIR"] ||
   join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "keyhold/programs");
 
-/** Debian's PostgreSQL and PgBouncer, if `make packages` had to unpack them. */
-export const unpackedPostgres = join(prefix, "postgres");
+/** The current PostgreSQL and PgBouncer with their libraries, which `make packages` unpacks. */
+export const unpackedPostgres = join(prefix, "postgresql");
 
 /** Debian keeps each major version of the server in a directory of its own, off the PATH. */
 function postgresDirectories(root: string): string[] {
@@ -17,13 +17,15 @@ function postgresDirectories(root: string): string[] {
 }
 
 const directories = [
+  // Before the PATH, where the system may have older versions.
+  join(unpackedPostgres, "usr/sbin"),
+  ...postgresDirectories(unpackedPostgres),
   ...(process.env["PATH"] ?? "").split(delimiter),
   "/usr/sbin",
   join(prefix, "conda/bin"),
   join(prefix, "traefik/bin"),
   join(prefix, "debian/usr/bin"),
-  join(unpackedPostgres, "usr/sbin"),
-  ...["/", unpackedPostgres].flatMap(postgresDirectories),
+  ...postgresDirectories("/"),
 ];
 
 /** A minimal Debian system, which `make packages-long` installs. */

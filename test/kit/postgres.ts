@@ -87,7 +87,7 @@ function runnable(names: readonly string[], directory: string): string[] {
   if (!nobody || !paths.some((path) => path.startsWith(unpackedPostgres)))
     return paths.map((path) => realpathSync(path));
   const copy = join(directory, "programs");
-  const filter = (path: string) => !/\/(bitcode|doc|locale|man)$/.test(path);
+  const filter = (path: string) => !/\/(bitcode|doc|gconv|locale|man)$/.test(path);
   cpSync(unpackedPostgres, copy, { recursive: true, verbatimSymlinks: true, filter });
   return paths.map((path) => realpathSync(path.replace(unpackedPostgres, copy)));
 }
