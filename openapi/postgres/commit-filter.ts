@@ -6,6 +6,8 @@ import type { PgExtras } from "./drivers.ts";
 
 export const noCommit = "do not commit inside a fenced transaction";
 export const failingQuery = `SELECT concat('${noCommit}')::boolean`;
+/** A syntax error, which PostgreSQL reports with this text even in a failed transaction. */
+const unparsable = `"${noCommit}"`;
 
 type Connection = {
   readonly parsedStatements?: Readonly<Record<string, string>>;
@@ -41,8 +43,11 @@ export function filterCommits(
   connection.bind = (message) => {
     const name = message?.statement ?? "";
     const text = parsed.get(name) ?? connection.parsedStatements?.[name];
-    const isRejected = rejects(message?.values?.length ? undefined : text);
-    bind.call(connection, isRejected ? { ...message, statement: noCommit } : message);
+    // After the error, PostgreSQL skips all messages up to the next Sync. A Bind of an unknown name
+    // would fail too, but a PgBouncer that tracks prepared statements would close the connection.
+    if (rejects(message?.values?.length ? undefined : text))
+      parse.call(connection, { text: unparsable });
+    else bind.call(connection, message);
   };
   return () => {
     Object.assign(connection, { query, parse, bind });

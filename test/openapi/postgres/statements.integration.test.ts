@@ -119,6 +119,8 @@ class Subclass extends Client {
   }
 }
 
+const subclassed = (address) => openPool({ ...address, Client: Subclass });
+
 /** Its clients are of a subclass and, like those of pg-native, have no `connection`. */
 function opaqueSubclass(address) {
   const pool = compatible(openPool(address), () => ({}));
@@ -149,6 +151,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     ["pg", "direct", openPool],
     ["PgBouncer", "pgbouncer", openPool],
     ["a pipeline", "direct", (address) => openPool({ ...address, pipeline: true })],
+    ["a pipeline to PgBouncer", "pgbouncer", (address) => openPool({ ...address, pipeline: true })],
     ["a compatible client", "direct", (address) => compatible(openPool(address), () => ({}))],
   ])("through %s", (_, route, poolOf) => {
     test("commits nothing before or after its function has ended it", async () => {
@@ -237,12 +240,13 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
   });
 
   describe.each([
-    ["pg.Client", (address) => openPool({ ...address, Client: Subclass })],
-    ["a pipeline", (address) => openPool({ ...address, Client: Subclass, pipeline: true })],
-    ["a compatible client", opaqueSubclass],
-  ])("on a subclass of %s", (_, poolOf) => {
+    ["pg.Client", "direct", subclassed],
+    ["pg.Client, through PgBouncer,", "pgbouncer", subclassed],
+    ["a pipeline", "direct", (address) => subclassed({ ...address, pipeline: true })],
+    ["a compatible client", "direct", opaqueSubclass],
+  ])("on a subclass of %s", (_, route, poolOf) => {
     test("commits after COPY FREEZE, and after literals that look like a COMMIT", async () => {
-      const { address, payments } = await setUp();
+      const { address, payments } = await createDatabase(route);
       const done = await fencedPostgres(poolOf(address)).transaction(holdOf(1), async (tx) => {
         for (const text of ["TRUNCATE payments", freeze, insert("a")]) await tx.query(text);
         await tx.run("SELECT 'C:\\', '; commit'");
@@ -253,7 +257,7 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     });
 
     test("commits nothing through a method, and leaves the connection as it was", async () => {
-      const { address, payments } = await setUp();
+      const { address, payments } = await createDatabase(route);
       const pool = poolOf({ ...address, max: 1 });
       for (const before of [[], ["TRUNCATE payments", freeze], ["CLOSE ALL"], [legacyStrings]])
         for (const statement of [
@@ -297,6 +301,53 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
         }
     },
   );
+
+  describe.each([
+    ["direct", false],
+    ["direct", true],
+    ["pgbouncer", false],
+    ["pgbouncer", true],
+  ])("in the extended protocol, %s and with pipeline: %s,", (route, pipeline) => {
+    const save = { name: "save", text: "COMMIT" };
+    const add = { name: "add", text: "INSERT INTO payments VALUES ($1)", values: ["late"] };
+    const unseen = (text) =>
+      Object.assign(new Query({}), {
+        submit: (connection) => new Query({ text, queryMode: "extended" }).submit(connection),
+      });
+
+    test.each([
+      ["an unnamed COMMIT", [], (tx) => tx.run({ text: "COMMIT", queryMode: "extended" })],
+      ["a named COMMIT", [], (tx) => tx.run(save)],
+      ["a COMMIT in a query object", [], (tx) => once(tx.query(unseen("COMMIT")), "end")],
+      ["an unnamed write after a ROLLBACK", ["ROLLBACK"], (tx) => tx.run(add.text, add.values)],
+      ["a named write after a ROLLBACK", ["ROLLBACK"], (tx) => tx.run(add)],
+    ])("stops %s, and keeps the connection and its statements", async (_, before, send) => {
+      const { address, payments } = await createDatabase(route);
+      const pool = openPool({ ...address, Client: Subclass, pipeline, max: 1 });
+      const connected = vi.fn();
+      pool.on("connect", connected);
+
+      // The second time, a named statement is already prepared.
+      for (const fence of [1, 2]) {
+        let error: unknown;
+        const done = await fencedPostgres(pool).transaction(holdOf(fence), async (tx) => {
+          await senders.awaited(tx, [insert("a"), ...before]);
+          error = await send(tx).catch(String);
+        });
+        expect([error, done.error?.detail, await payments()]).toEqual([
+          expect.stringContaining("do not commit inside a fenced transaction"),
+          expect.stringContaining("has ended the transaction itself"),
+          [],
+        ]);
+      }
+
+      const plain = await pool.connect();
+      onTestFinished(() => plain.release());
+      for (const statement of ["BEGIN", { ...add, values: ["b"] }, save])
+        await plain.query(statement);
+      expect([await payments(), connected.mock.calls.length]).toEqual([["b"], 1]);
+    });
+  });
 
   test("rethrows after a ROLLBACK, and keeps the connection, if a tracer adds comments", async () => {
     const { address, payments } = await setUp();
