@@ -112,7 +112,7 @@ export async function claim(hold: Claimant, sql: AnyTag): Promise<Result<string,
     ORDER BY key COLLATE "C"
     ON CONFLICT (name) DO UPDATE SET claimed_at = now(), fence = CASE
       WHEN seen.store_id = excluded.store_id THEN greatest(seen.fence, excluded.fence) ELSE seen.fence END
-    RETURNING name, store_id AS store, fence::text, txid_current()::text AS id,
+    RETURNING name, store_id AS store, fence::text, pg_current_xact_id()::text AS id,
       CASE WHEN nullif(current_setting('statement_timeout'), '0')::interval <= ${statementTimeout}::text::interval THEN NULL
         ELSE set_config('statement_timeout', ${statementTimeout}::text, true) END AS timeout`;
   let rows = rowsOf(await send(`${hold.ttlMs / 10}ms`));

@@ -34,7 +34,7 @@ const notOpen = "the fenced transaction has ended";
  * It is open only when needed, because CREATE INDEX CONCURRENTLY on any table waits for its snapshot.
  */
 const forbidCommit = `DECLARE keyhold_open NO SCROLL CURSOR WITH HOLD FOR ${failingQuery}`;
-const readState = `SELECT txid_current_if_assigned()::text AS id, current_setting('standard_conforming_strings') AS conforming,
+const readState = `SELECT pg_current_xact_id_if_assigned()::text AS id, current_setting('standard_conforming_strings') AS conforming,
   (SELECT name FROM pg_cursors WHERE name = 'keyhold_open') AS guard`;
 /** A syntax error only if standard_conforming_strings is off. */
 const probe = "SELECT '\\'";
@@ -174,7 +174,7 @@ export class Statements {
     this.#removeFilter?.();
     if (this.#keepsGuard) await this.#setGuard(false);
     await this.#client.query(
-      `SELECT (CASE txid_current_if_assigned() WHEN ${this.#transactionId} THEN 'on' ELSE '${notOpen}' END)::boolean; COMMIT`,
+      `SELECT (CASE pg_current_xact_id_if_assigned() WHEN '${this.#transactionId}'::xid8 THEN 'on' ELSE '${notOpen}' END)::boolean; COMMIT`,
     );
   }
 
