@@ -22,17 +22,17 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: node:26-bookworm
+      image: node:26-trixie
       # Power cuts mount file systems on loop devices, and the image's tests create namespaces.
       # Only a privileged container may do either.
       options: --init ${{ (matrix.target == 'test-power' || matrix.target == 'test-load') && '--privileged --volume /dev:/dev' || '' }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The rolling upgrades build the last release from the history.
           fetch-depth: 0
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           generate-run-shell: false
@@ -45,9 +45,9 @@ jobs:
     name: make audit
     runs-on: ubuntu-latest
     timeout-minutes: 10
-    container: node:26-bookworm
+    container: node:26-trixie
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: make audit

@@ -24,20 +24,20 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     container:
-      image: node:26-bookworm
+      image: node:26-trixie
       options: --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           generate-run-shell: false
       - run: git config --global --add safe.directory '*'
       - run: make packages
       - run: make release TAG="$TAG"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: files
           path: dist/artifacts
@@ -47,13 +47,13 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: docker build --file deploy/Dockerfile --tag keyhold .
       - run: test "$(docker run --rm keyhold --version)" = "$(jq -r .version package.json)"
       - run: docker save --output image.tar keyhold
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: image
           path: image.tar
@@ -75,7 +75,7 @@ jobs:
           [ "$IS_COMPLETE" = true ] && exit 0
           echo "::error::Set REGISTRY_USERNAME and REGISTRY_PASSWORD in the environment 'release'."
           exit 1
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: files
       # npm would reject the packages only after the image has been pushed.
@@ -97,7 +97,7 @@ jobs:
     env:
       REGISTRY: ${{ vars.REGISTRY }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: Log in
@@ -126,13 +126,15 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: files
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           registry-url: https://registry.npmjs.org
+          # A poisoned cache must not reach a job that may publish.
+          package-manager-cache: false
       - run: npm publish "./${{ matrix.package }}-${TAG#v}.tgz" --access public --ignore-scripts
 
   publish-release:
@@ -142,7 +144,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: files
       - run: >-
