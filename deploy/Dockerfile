@@ -2,7 +2,7 @@
 #   docker build -f deploy/Dockerfile -t keyhold .
 # See docs/operations/deployment.md, and docs/operations/security.md for TLS and authentication.
 
-FROM node:26-bookworm-slim AS build
+FROM node:26-trixie-slim AS build
 WORKDIR /keyhold
 COPY package.json package-lock.json ./
 COPY openapi/package.json openapi/
@@ -15,7 +15,7 @@ COPY src src
 COPY deploy/build.mjs deploy/bundle.mjs deploy/testing.cjs deploy/
 RUN node deploy/build.mjs server ui references
 
-FROM node:26-bookworm-slim AS runtime
+FROM node:26-trixie-slim AS runtime
 WORKDIR /keyhold
 COPY package.json package-lock.json ./
 COPY openapi/package.json openapi/

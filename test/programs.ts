@@ -29,7 +29,7 @@ const directories = [
 ];
 
 /** A minimal Debian system, which `make packages-long` installs. */
-export const debianSystem = join(prefix, "bookworm");
+export const debianSystem = join(prefix, "trixie");
 
 function find(name: string): string | undefined {
   return directories

@@ -9,7 +9,7 @@ import { debianSystem, lacks, program } from "../programs.ts";
 import { containerPrograms } from "./containers.ts";
 import { run } from "./install/project.ts";
 
-const base = "node:26-bookworm-slim";
+const base = "node:26-trixie-slim";
 
 /** For `describe.skipIf`. Always false with CI=true. */
 export function lacksImageTools(): boolean {
