@@ -164,7 +164,7 @@ export class Containers {
    * Returns the words that run a command in a new container. Every step replaces its process, so
    * the child is the command itself and receives signals directly.
    */
-  prepare(sandbox: Sandbox, { env, mounts, user }: ContainerSpec): readonly string[] {
+  prepare(sandbox: Pick<Sandbox, "pid">, { env, mounts, user }: ContainerSpec): readonly string[] {
     const root = join(mkdtempSync(join(this.directory, "container-")), "root");
     const all: Mount[] = [
       ...["/usr", "/bin", "/lib", "/lib64"]

@@ -21,10 +21,7 @@ export const controlPlanePrograms = [
 
 export type ControlPlane = Awaited<ReturnType<typeof startControlPlane>>;
 
-/**
- * A real etcd, API server and StatefulSet controller on loopback. Their files and logs go to
- * `directory`.
- */
+/** A real etcd, API server and controller manager on loopback. Their files go to `directory`. */
 export async function startControlPlane(directory: string) {
   const [etcdPort, etcdPeerPort, port] = await freePorts(3);
   const [etcdUrl, etcdPeerUrl] = [etcdPort, etcdPeerPort].map((each) => `http://127.0.0.1:${each}`);
@@ -117,10 +114,38 @@ export async function startControlPlane(directory: string) {
   }
   start("kube-controller-manager", {
     kubeconfig,
-    controllers: "statefulset,serviceaccount,garbagecollector,pvc-protection,disruption",
+    controllers: "statefulset,job,serviceaccount,garbagecollector,pvc-protection,disruption",
     "leader-elect": false,
     "secure-port": 0,
     "flex-volume-plugin-dir": join(directory, "plugins"),
   });
-  return { api, kubeconfig, caFile: tls.ca, helm: helmFor(directory, kubeconfig), stop };
+  return { api, server, kubeconfig, caFile: tls.ca, helm: helmFor(directory, kubeconfig), stop };
+}
+
+/**
+ * Takes the step that the StatefulSet controller has from Kubernetes 1.37 on, because conda-forge
+ * has only an earlier one: it deletes every outdated pod from the partition up that is unavailable.
+ * See "Phase 1" in pkg/controller/statefulset/stateful_set_control.go. The feature gate
+ * MaxUnavailableStatefulSet does not add that step to an earlier controller.
+ */
+export async function deleteUnavailablePods(
+  { api }: ControlPlane,
+  namespace: string,
+  name: string,
+) {
+  const { spec, status } = await until("the controller has seen the StatefulSet", async () => {
+    const set = await api("GET", `/apis/apps/v1/namespaces/${namespace}/statefulsets/${name}`);
+    return set.status.observedGeneration === set.metadata.generation && set;
+  });
+  const { partition } = spec.updateStrategy.rollingUpdate;
+  for (let ordinal = spec.replicas - 1; ordinal >= partition; ordinal--) {
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}-${ordinal}`;
+    const pod = await api("GET", path);
+    if (pod === undefined || pod.metadata.deletionTimestamp) continue;
+    const ready = pod.status.conditions?.find((c) => c.type === "Ready" && c.status === "True");
+    const readyMs = ready && Date.now() - Date.parse(ready.lastTransitionTime);
+    const isAvailable = readyMs >= 1000 * (spec.minReadySeconds ?? 0);
+    if (!isAvailable && pod.metadata.labels["controller-revision-hash"] !== status.updateRevision)
+      await api("DELETE", path);
+  }
 }

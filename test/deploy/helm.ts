@@ -6,7 +6,11 @@ import { program } from "../programs.ts";
 
 export const chart = fileURLToPath(new URL("../../deploy/helm/keyhold", import.meta.url));
 
-export type Helm = (args: readonly string[], values?: object) => Promise<string>;
+export type Helm = (
+  args: readonly string[],
+  values?: object,
+  signal?: AbortSignal,
+) => Promise<string>;
 
 /** Returns the path of a new kubeconfig in `directory` that knows only `server`. */
 export function writeKubeconfig(
@@ -29,10 +33,10 @@ export function writeKubeconfig(
 
 /**
  * Helm inherits no environment, so it cannot find the user's cluster. A call resolves with Helm's
- * output, and rejects with its error message.
+ * output, and rejects with its error message. The signal interrupts Helm, as Ctrl-C does.
  */
 export function helmFor(home: string, kubeconfig: string): Helm {
-  return (args, values) =>
+  return (args, values, signal) =>
     new Promise((resolve, reject) => {
       const child = execFile(
         program("helm"),
@@ -41,6 +45,7 @@ export function helmFor(home: string, kubeconfig: string): Helm {
         (error, stdout, stderr) =>
           error === null ? resolve(stdout) : reject(new Error(stdout + stderr)),
       );
+      signal?.addEventListener("abort", () => child.kill("SIGINT"));
       child.stdin?.end(values === undefined ? undefined : JSON.stringify(values));
     });
 }

@@ -1,6 +1,6 @@
 /**
  * Stands in for the scheduler, the kubelet, a volume provisioner and cluster DNS: it runs the pods
- * of one namespace.
+ * of one namespace, except for those of Jobs.
  */
 import { type ChildProcess, execFileSync } from "node:child_process";
 import { once } from "node:events";
@@ -124,7 +124,7 @@ export class Kubelet {
 
   private async watch() {
     for (; !this.isStopped; await delay(pollMs)) {
-      this.pods = (await this.api("GET", `${this.base}/pods`)).items;
+      this.pods = (await this.api("GET", `${this.base}/pods?labelSelector=!job-name`)).items;
       const services = (await this.api("GET", `${this.base}/services`)).items;
       this.containers.setHosts(services.flatMap((service) => this.recordsOf(service)));
       for (const pod of this.pods) this.track(pod.metadata.uid, () => this.runPod(pod));

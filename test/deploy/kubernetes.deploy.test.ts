@@ -2,20 +2,27 @@
  * Installs the chart with Helm on one real control plane. Each group of tests has a namespace of
  * its own.
  */
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { inspect } from "node:util";
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { inspect, promisify } from "node:util";
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { root } from "../docs/pages.ts";
 import { isFullSize } from "../kit/size.ts";
 import { transcript } from "../kit/transcript.ts";
 import { until } from "../kit/until.ts";
-import { lacks } from "../programs.ts";
+import { lacks, program } from "../programs.ts";
+import { lastRelease } from "../upgrade/releases.ts";
 import { containerPrograms } from "./containers.ts";
-import { type ControlPlane, controlPlanePrograms, startControlPlane } from "./control-plane.ts";
+import {
+  type ControlPlane,
+  controlPlanePrograms,
+  deleteUnavailablePods,
+  startControlPlane,
+} from "./control-plane.ts";
 import { allFeatures, chart, image } from "./helm.ts";
+import { JobRunner } from "./job-runner.ts";
 import type { Kubelet } from "./kubelet.ts";
 import { Release, waitMs } from "./release.ts";
 
@@ -38,23 +45,49 @@ function summaryOf(error: Error, { log, incidents, terminations }: Kubelet) {
   return Object.assign(new Error(lines.join("\n")), { stack: "" });
 }
 
+const badSetting = [
+  ...["upgrade", "keyhold", chart, "--reuse-values"],
+  ...["--set", "settings.KEYHOLD_LOG_LEVEL=loud"],
+];
+
+/** Clears the incidents. A pod can be deleted while it is failing on the setting. */
+function expectOnlyBadSetting({ kubelet }: Release) {
+  const isBadSetting = (one: string) => / with 2( after SIGTERM)?$/.test(one);
+  expect(kubelet.incidents.splice(0).filter((one) => !isBadSetting(one))).toEqual([]);
+}
+
 describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () => {
+  const lacksPods = lacks(...containerPrograms, "git", "jq", "openssl") || lacksRoot();
   let directory: string;
   let cluster: ControlPlane;
+  let jobs: JobRunner;
 
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "keyhold-kubernetes-"));
     cluster = await startControlPlane(directory);
+    if (!lacksPods) jobs = await JobRunner.start(cluster, join(directory, "jobs"));
     for (const name of ["all", "checks", "prod", "keyhold"]) {
       const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
       await cluster.api("POST", "/api/v1/namespaces", { metadata: { name, labels } });
     }
   }, 2 * waitMs);
 
+  afterEach(() => expect(jobs?.incidents.splice(0) ?? []).toEqual([]));
+
   afterAll(async () => {
+    await jobs?.stop();
     await cluster?.stop();
     rmSync(directory, { recursive: true });
   });
+
+  /** Resolves when the release's running Job has seen this state, and has acted on it. */
+  const untilAwaited = (name: string, state: string) =>
+    until(`the Job waits for ${state}`, waitMs, () =>
+      jobs.log
+        .match(new RegExp(`^${name}-advance .*`, "gm"))
+        ?.at(-1)
+        .endsWith(state),
+    );
 
   test("every optional part is accepted, and its pods meet the restricted Pod Security level", async () => {
     // These definitions accept any fields: the API server checks only the metadata of such objects.
@@ -102,8 +135,14 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       });
     const podOf = (name: string) =>
       until(`${name} exists`, waitMs, () => cluster.api("GET", `${base}/pods/${name}`));
+    const setOf = (name: string) =>
+      cluster.api("GET", `/apis/apps/v1/namespaces/checks/statefulsets/${name}`);
+    const kubectl = (...args: string[]) =>
+      promisify(execFile)(program("kubectl"), ["--namespace", "checks", ...args], {
+        env: { HOME: directory, KUBECONFIG: cluster.kubeconfig },
+      });
 
-    /** `pods` has a character for each ordinal: + if the pod is ready. */
+    /** `pods` has a character for each ordinal: + if the pod is ready, and - if it is not. */
     async function report(name: string, pods: string) {
       for (const [ordinal, mark] of [...pods].entries()) {
         await podOf(`${name}-${ordinal}`);
@@ -174,7 +213,7 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
           [0, 1, 2, 3, 4].map((ordinal) => cluster.api("GET", `${base}/pods/keyhold5-${ordinal}`)),
         );
       const before = await ids();
-      await helm("keyhold5", { ...next, replicaCount: 3, skipQuorumCheck: true });
+      await helm("keyhold5", { ...next, replicaCount: 3, skipQuorumCheck: true }, "--no-hooks");
       await until(
         "keyhold5-2 is replaced",
         waitMs,
@@ -186,9 +225,121 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       );
       expect(kept).toEqual([true, true, false, false, false]);
     });
-  });
 
-  const lacksPods = lacks(...containerPrograms, "git", "jq", "openssl") || lacksRoot();
+    test("after kubectl has scaled to a number other than zero, Helm must force the conflict once", async () => {
+      const name = "keyhold-scaled";
+      await helm(name, {});
+      await kubectl("scale", `statefulset/${name}`, "--replicas=4");
+      await expect(helm(name, {}, "--no-hooks")).rejects.toThrow("Apply failed with 1 conflict");
+      await helm(name, {}, "--no-hooks", "--force-conflicts");
+      await helm(name, { replicaCount: 5 }, "--no-hooks");
+      expect((await setOf(name)).spec.replicas).toBe(5);
+    });
+
+    describe.skipIf(lacksPods)("with the chart's Jobs", () => {
+      const partitionOf = async (name: string) =>
+        (await setOf(name)).spec.updateStrategy.rollingUpdate.partition;
+      const tagged = (tag: string) => ({ image: { ...image, tag } });
+
+      /** The image tag of each of the three pods. */
+      async function tagsOf(name: string) {
+        const pods = await Promise.all([0, 1, 2].map((ordinal) => podOf(`${name}-${ordinal}`)));
+        return pods.map(({ spec }) => spec.containers[0].image.split(":")[1]).join(" ");
+      }
+
+      const untilTags = (name: string, tags: string) =>
+        expect.poll(() => tagsOf(name), { timeout: waitMs / 2 }).toBe(tags);
+
+      async function install(name: string) {
+        await helm(name, tagged("old"));
+        await report(name, "+++");
+      }
+
+      /** Starts an update to the tag "new", and resolves when it has reached the last pod. */
+      async function startUpdate(name: string, ...args: string[]) {
+        await install(name);
+        const interrupt = new AbortController();
+        const outcome = cluster
+          .helm(
+            ["upgrade", name, chart, "--namespace", "checks", ...args],
+            { minReadySeconds: 0, ...tagged("new") },
+            interrupt.signal,
+          )
+          .catch(String);
+        onTestFinished(() => interrupt.abort());
+        await untilTags(name, "old old new");
+        return { outcome, interrupt };
+      }
+
+      test("an update reaches a pod only when all are available, and Helm waits for the last", async () => {
+        const name = "keyhold-steps";
+        const { outcome } = await startUpdate(name, "--wait");
+        await report(name, "---");
+        await deleteUnavailablePods(cluster, "checks", name);
+        await cluster.api("DELETE", `${base}/pods/${name}-0`);
+        expect(await tagsOf(name)).toBe("old old new");
+
+        await report(name, "+++");
+        await untilTags(name, "old new new");
+        await report(name, "--+");
+        await untilAwaited(name, "2 updated, 1 available");
+        await report(name, "-++");
+        await untilAwaited(name, "2 updated, 2 available");
+        await deleteUnavailablePods(cluster, "checks", name);
+        expect(await tagsOf(name)).toBe("old new new");
+
+        await report(name, "+++");
+        await untilTags(name, "new new new");
+        await untilAwaited(name, "3 updated, 2 available");
+        await report(name, "+++");
+        expect(await outcome).toContain("STATUS: deployed");
+        expect(await partitionOf(name)).toBe(0);
+      });
+
+      test("a rollback ends a stalled update although no pod is ready", async () => {
+        const name = "keyhold-back";
+        const { outcome, interrupt } = await startUpdate(name);
+        await untilAwaited(name, "1 updated, 2 available");
+        interrupt.abort();
+        await outcome;
+        await report(name, "---");
+        await cluster.helm(["rollback", name, "1", "--namespace", "checks"]);
+        expect([await tagsOf(name), await partitionOf(name)]).toEqual(["old old old", 0]);
+      });
+
+      test("the Job of an interrupted upgrade keeps the partition that the next upgrade has set", async () => {
+        const name = "keyhold-stale";
+        const { outcome, interrupt } = await startUpdate(name);
+        await untilAwaited(name, "1 updated, 2 available");
+        interrupt.abort();
+        await outcome;
+        // The API server rejects this template, so the upgrade stays between its two Jobs.
+        await expect(helm(name, { extraEnv: [{ name: "" }] })).rejects.toThrow("Required value");
+        await report(name, "+++");
+        await untilAwaited(name, "a later upgrade to apply its template");
+        expect(await partitionOf(name)).toBe(2);
+      });
+
+      test("Helm upgrades after kubectl has restarted the pods, and has orphaned them to grow the volumes", async () => {
+        const name = "keyhold-kubectl";
+        await install(name);
+        await helm(name, tagged("old"));
+        const { metadata } = await podOf(`${name}-0`);
+        await kubectl("rollout", "restart", `statefulset/${name}`);
+        await until("the restart has reached the first pod", waitMs, async () => {
+          await report(name, "+++");
+          return (await podOf(`${name}-0`)).metadata.uid !== metadata.uid;
+        });
+        await report(name, "+++");
+        await helm(name, tagged("old"));
+
+        await kubectl("delete", "statefulset", name, "--cascade=orphan");
+        await helm(name, { ...tagged("old"), persistence: { size: "20Gi" } });
+        const [claim] = (await setOf(name)).spec.volumeClaimTemplates;
+        expect(claim.spec.resources.requests.storage).toBe("20Gi");
+      });
+    });
+  });
 
   /**
    * Returns a function that defines the steps of a scenario. After a failed step, the others would
@@ -239,15 +390,15 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
     }, waitMs);
 
     step(
-      "the chart of release 0.2.0 upgrades to this one, and the cluster keeps its secrets and members",
+      "the chart of the last release upgrades to this one, and the cluster keeps its secrets and members",
       async () => {
-        await release.helm("install", {}, chartOf("fbefeb12"));
+        await release.helm("install", {}, chartOf(lastRelease.commit));
         await release.rolledOut();
         await release.startWriter();
         const [pods, before] = [await release.podIds(), await secrets()];
         // With this flag, the values that the released chart lacks get no defaults.
-        await cluster.helm(["upgrade", "keyhold", chart, "--namespace", "prod", "--reuse-values"]);
-        await release.rolledOut();
+        const upgrade = ["upgrade", "keyhold", chart, "--namespace", "prod", "--reuse-values"];
+        await cluster.helm([...upgrade, "--set", "image.tag=next"]);
         expect((await release.podIds()).filter((id) => pods.includes(id))).toEqual([]);
         expect(await secrets()).toEqual(before);
         expect(await release.settled(3)).toEqual(["keyhold-0", "keyhold-1", "keyhold-2"]);
@@ -353,26 +504,47 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
           waitMs,
           async () => (await release.podIds()).length === 0 || undefined,
         );
-        await release.helm("install", {}, chartOf("3398e793"));
+        await release.helm("install", { skipQuorumCheck: false });
         await release.rolledOut();
         expect(await release.stored()).toEqual(release.acknowledged());
       },
     );
 
     step(
-      "the chart of release 0.3.0 upgrades to this one, which warns of its grace period",
+      "a bad setting reaches only one pod, although the others lose their leader for a while",
       async () => {
         await release.startWriter();
-        const pods = await release.podIds();
-        const upgrade = ["upgrade", "keyhold", chart, "--namespace", "prod", "--reuse-values"];
-        expect(await cluster.helm([...upgrade, "--dry-run=server"])).toContain("Set it to 3600");
-        await cluster.helm([...upgrade, "--set", "terminationGracePeriodSeconds=3600"]);
+        const quorum = (await release.podIds()).slice(0, 2);
+        const interrupt = new AbortController();
+        const stalled = cluster
+          .helm([...badSetting, "--namespace", "prod"], undefined, interrupt.signal)
+          .catch(String);
+        onTestFinished(() => interrupt.abort());
+        await release.untilLogged(/keyhold-2 .*KEYHOLD_LOG_LEVEL/);
+        await release.kubelet.powerOff("keyhold-0");
+        await untilAwaited("keyhold", "1 updated, 0 available");
+        await deleteUnavailablePods(cluster, "prod", "keyhold");
+        release.kubelet.powerOn();
+        await untilAwaited("keyhold", "1 updated, 2 available");
+        await release.moreWrites();
+        expect((await release.podIds()).slice(0, 2)).toEqual(quorum);
+
+        interrupt.abort();
+        await stalled;
+        await release.helm("upgrade", {});
+        expectOnlyBadSetting(release);
         await release.rolledOut();
-        expect((await release.podIds()).filter((id) => pods.includes(id))).toEqual([]);
         await release.stopWriter();
-        expect(release.writes.filter(({ error }) => error !== undefined)).toEqual([]);
       },
     );
+
+    step("Helm starts the cluster again after kubectl has scaled it to zero", async () => {
+      await release.follow("scale-to-zero");
+      await until("the pods are gone", waitMs, async () => (await release.podIds()).length === 0);
+      await release.helm("upgrade", {});
+      await release.rolledOut();
+      expect(await release.stored()).toEqual(release.acknowledged());
+    });
   });
 
   describe.skipIf(lacksPods || !isFullSize)(
@@ -436,25 +608,14 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       }
 
       step("repairs pods that are all stuck on a bad setting", async () => {
-        await cluster.helm([
-          "upgrade",
-          "keyhold",
-          chart,
-          "-n",
-          "keyhold",
-          "--reuse-values",
-          "--set",
-          "settings.KEYHOLD_LOG_LEVEL=loud",
-        ]);
+        await cluster.helm([...badSetting, "-n", "keyhold", "--set", "skipQuorumCheck=true"]);
         await release.untilLogged(/keyhold-2 .*KEYHOLD_LOG_LEVEL/);
         await release.moreWrites();
         const survived = await crash();
         await release.deletePods(["keyhold-0", "keyhold-1"]);
         await release.untilLogged(/keyhold-0 .*KEYHOLD_LOG_LEVEL/);
         await release.follow("repair-pods");
-        // A pod can be deleted while it is failing on the setting.
-        const isBadSetting = (one: string) => / with 2( after SIGTERM)?$/.test(one);
-        expect(release.kubelet.incidents.splice(0).filter((one) => !isBadSetting(one))).toEqual([]);
+        expectOnlyBadSetting(release);
         await expectRecovered(survived);
       });
 

@@ -103,7 +103,7 @@ export class Release {
    * release's values.
    */
   async follow(...names: string[]) {
-    const { directory } = this.options;
+    const { directory, namespace } = this.options;
     const blocks = names.map((name) => runbooksOf("docs/operations/kubernetes.md").get(name));
     expect(blocks).not.toContain(undefined);
     writeFileSync(
@@ -118,7 +118,8 @@ export class Release {
       ...programs,
     };
     // `-e` ignores a failure inside a chain of `&&`.
-    const script = shellPrelude + blocks.join("[ $? = 0 ]\n");
+    const commands = blocks.join("[ $? = 0 ]\n").replaceAll("-n keyhold ", `-n ${namespace} `);
+    const script = shellPrelude + commands;
     await promisify(execFile)("bash", ["-eu", "-c", script], {
       cwd: directory,
       env,
@@ -172,9 +173,8 @@ export class Release {
   }
 
   async podIds(): Promise<string[]> {
-    return (await this.cluster.api("GET", `${this.base}/pods`)).items.map(
-      ({ metadata }) => metadata.uid,
-    );
+    const pods = await this.cluster.api("GET", `${this.base}/pods?labelSelector=!job-name`);
+    return pods.items.map(({ metadata }) => metadata.uid);
   }
 
   /** Resolves once they are gone. */

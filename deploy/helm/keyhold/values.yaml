@@ -11,15 +11,15 @@ imagePullSecrets: []
 # The number of voters: 1, 3, 5 or 7. Change it with `helm upgrade`, which restarts no pod.
 replicaCount: 3
 
-# How long a restarted pod must be ready before an update stops the next one. Kubernetes 1.33.4 ignores this
-# for the chart's pods, and 1.34.3 honours it (docs/operations/sizing.md).
+# How long all pods must be ready before an update stops the next one.
 minReadySeconds: 10
 
 # The longest that a deleted pod keeps running because the cluster would lose its quorum without it. Keep it well below the
 # terminationGracePeriod of a Karpenter node pool (24 hours on EKS Auto Mode), or Karpenter ignores the disruption budget.
 terminationGracePeriodSeconds: 3600
 
-# Lets through an upgrade that the chart refuses because it endangers the quorum. Pass it with --set, for one upgrade.
+# Lets through an upgrade that the chart refuses because it endangers the quorum, and lets the new template reach pods that are
+# not ready. Pass it with --set, for one upgrade.
 skipQuorumCheck: false
 
 # The name of the StatefulSet and the client Service. Default: the release's name, with "-keyhold" unless it contains that.
@@ -47,7 +47,7 @@ jwt:
   # Entries of KEYHOLD_JWT_EXTRA_ISSUERS, as { issuer, audience, keys, principalPrefix }.
   extraIssuers: []
 
-# Default: the namespace's default account. The pods get a token for the Kubernetes API only with jwt.kubernetes.
+# Default: the namespace's default account. The nodes get a token for the Kubernetes API only with jwt.kubernetes.
 serviceAccount:
   create: false
   # Default with `create`: the name of the StatefulSet.

@@ -59,8 +59,8 @@ Without a ready pod there is no quorum to protect, so every repair passes. That 
 
 {{/*
 Takes (list $ READY_PODS_BY_NAME). The controller deletes all surplus pods at once. Without waiting for them, it replaces the outdated
-pods from the highest ordinal down, and before each one it waits only for those above it. So the fewest voters run while the
-highest ready, outdated pod restarts.
+pods from the highest ordinal down, and before each one it waits at least for those above it. So the fewest voters run while the
+highest ready, outdated pod restarts. From 1.37 on it also deletes outdated pods that are down, which stops no further voter.
 */}}
 {{- define "keyhold.checkStops" -}}
 {{- $root := first . -}}

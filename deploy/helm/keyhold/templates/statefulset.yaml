@@ -8,7 +8,7 @@ spec:
   replicas: {{ .Values.replicaCount }}
   serviceName: {{ $name }}-headless
   # No pod is ready without a quorum, so pods that waited for each other would never start. With this policy, the controller stops
-  # pods whatever the state of those with lower ordinals. The pods' preStop hook and _quorum.tpl protect the quorum.
+  # pods whatever the state of those with lower ordinals. rollout.yaml, the pods' preStop hook and _quorum.tpl protect the quorum.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
   selector:
