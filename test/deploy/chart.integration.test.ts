@@ -93,7 +93,7 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
   });
 
   test("gives nodes and notifiers the proxy and the CA, and keeps the cluster direct", async () => {
-    const podsOf = async (outgoing: object | null) => {
+    const podsOf = async (outgoing: object) => {
       const objects = await render({ ...allFeatures, outgoing });
       const names = ["StatefulSet/keyhold", "Deployment/keyhold-notify-chat"];
       return names.map((name) => objects[name].spec.template);
@@ -120,15 +120,13 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
         name: "HTTPS_PROXY",
         valueFrom: { secretKeyRef: { name: "proxy", key: "url" } },
       });
-    expect(JSON.stringify(await podsOf(null))).not.toMatch(/PROXY|outgoing/);
+    expect(JSON.stringify(await podsOf({}))).not.toMatch(/PROXY|outgoing/);
     await expect(podsOf({ proxy: "http://ann:pw@proxy.test" })).rejects.toThrow("proxySecret");
   });
 
-  test("gives pods one hour to stop, also if reused values lack the grace period", async () => {
-    for (const values of [{}, { terminationGracePeriodSeconds: null }]) {
-      const { spec } = (await render(values))["StatefulSet/keyhold"].spec.template;
-      expect(spec.terminationGracePeriodSeconds).toBe(3600);
-    }
+  test("gives pods one hour to stop", async () => {
+    const { spec } = (await render({}))["StatefulSet/keyhold"].spec.template;
+    expect(spec.terminationGracePeriodSeconds).toBe(3600);
   });
 
   test("mounts a Kubernetes token and a client secret only on request", async () => {
@@ -138,7 +136,6 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
       return paths.filter((path) => /kubernetes|sign-on/.test(path));
     };
     expect(await mountsOf({})).toEqual([]);
-    expect(await mountsOf({ jwt: null, signOn: null })).toEqual([]);
     expect(await mountsOf(allFeatures)).toEqual([
       "/etc/keyhold/sign-on",
       "/etc/keyhold/kubernetes",
@@ -266,6 +263,7 @@ describe.skipIf(lacks("helm"))("the Helm chart", () => {
       /image.repository: .*Move that to image.tag/,
     ],
     [{ replicaCount: 4 }, /replicaCount.*1, 3, 5, 7/],
+    [{ jwt: null }, /missing property 'jwt'/],
     [{ replicas: 3 }, /replicas.* not allowed/],
     [{ fullnameOverride: "1.keyhold" }, /fullnameOverride: .*starting with a letter/],
     [{ resources: { limits: { memory: "256Mi" } } }, /resources.limits.memory: .*at least 512Mi/],

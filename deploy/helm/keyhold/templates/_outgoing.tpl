@@ -23,13 +23,13 @@
 {{- end -}}
 
 {{- define "keyhold.outgoingMounts" -}}
-{{- if (.Values.outgoing).caConfigMap -}}
+{{- if .Values.outgoing.caConfigMap -}}
 - { name: outgoing-ca, mountPath: /etc/keyhold/outgoing, readOnly: true }
 {{- end -}}
 {{- end -}}
 
 {{- define "keyhold.outgoingVolumes" -}}
-{{- with (.Values.outgoing).caConfigMap -}}
+{{- with .Values.outgoing.caConfigMap -}}
 - name: outgoing-ca
   configMap:
     name: {{ quote . }}

@@ -10,7 +10,7 @@ automountServiceAccountToken: false
 serviceAccountName: {{ quote . }}
 {{- end }}
 enableServiceLinks: false
-terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 3600 | int }}
+terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | int }}
 securityContext:
   {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
@@ -117,10 +117,10 @@ containers:
       {{- if .Values.encryption.existingSecret }}
       - { name: encryption, mountPath: /etc/keyhold/encryption, readOnly: true }
       {{- end }}
-      {{- if (.Values.signOn).existingSecret }}
+      {{- if .Values.signOn.existingSecret }}
       - { name: sign-on, mountPath: /etc/keyhold/sign-on, readOnly: true }
       {{- end }}
-      {{- if ((.Values.jwt).kubernetes).issuer }}
+      {{- if .Values.jwt.kubernetes.issuer }}
       - { name: kubernetes, mountPath: /etc/keyhold/kubernetes, readOnly: true }
       {{- end }}
       {{- if .Values.backup.existingClaim }}
@@ -160,7 +160,7 @@ volumes:
       items:
         - { key: keys, path: keys }
   {{- end }}
-  {{- with (.Values.signOn).existingSecret }}
+  {{- with .Values.signOn.existingSecret }}
   - name: sign-on
     secret:
       secretName: {{ quote . }}
@@ -168,7 +168,7 @@ volumes:
       items:
         - { key: clientSecret, path: clientSecret }
   {{- end }}
-  {{- if ((.Values.jwt).kubernetes).issuer }}
+  {{- if .Values.jwt.kubernetes.issuer }}
   - name: kubernetes
     projected:
       defaultMode: 288

@@ -29,11 +29,11 @@ KEYHOLD_TOKEN: "@/etc/keyhold/admin/token"
 {{- if .Values.encryption.existingSecret }}
 KEYHOLD_ENCRYPTION_KEY_FILE: /etc/keyhold/encryption/keys
 {{- end }}
-{{- if (.Values.signOn).existingSecret }}
+{{- if .Values.signOn.existingSecret }}
 KEYHOLD_OIDC_CLIENT_SECRET_FILE: /etc/keyhold/sign-on/clientSecret
 {{- end }}
-{{- $issuers := (.Values.jwt).extraIssuers | default list }}
-{{- if ((.Values.jwt).kubernetes).issuer }}
+{{- $issuers := .Values.jwt.extraIssuers | default list }}
+{{- if .Values.jwt.kubernetes.issuer }}
 {{- $issuers = append $issuers (include "keyhold.kubernetesIssuer" .Values.jwt.kubernetes | fromYaml) }}
 {{- end }}
 {{- with $issuers }}
@@ -49,7 +49,7 @@ KEYHOLD_BACKUP_S3_REGION: {{ $backup.s3.region | quote }}
 {{- with $backup.s3.endpoint }}
 KEYHOLD_BACKUP_S3_ENDPOINT: {{ quote . }}
 {{- end }}
-{{- if eq (toString $backup.s3.addressing) "virtual" }}
+{{- if eq $backup.s3.addressing "virtual" }}
 KEYHOLD_BACKUP_S3_ADDRESSING: virtual
 {{- end }}
 {{- if $backup.s3.instanceRole }}
@@ -73,11 +73,11 @@ KEYHOLD_ABANDON_STORE: {{ quote . }}
 {{/* Kubernetes lets every service account read these keys. */}}
 {{- define "keyhold.kubernetesIssuer" -}}
 issuer: {{ quote .issuer }}
-audience: {{ .audience | default "keyhold" | quote }}
+audience: {{ .audience | quote }}
 keys: https://kubernetes.default.svc/openid/v1/jwks
 keysTokenFile: /etc/keyhold/kubernetes/token
 keysCaFile: /etc/keyhold/kubernetes/ca.crt
-principalPrefix: {{ .principalPrefix | default "k8s:" | quote }}
+principalPrefix: {{ .principalPrefix | quote }}
 groupsClaim: kubernetes.io.namespace
 {{- end -}}
 
