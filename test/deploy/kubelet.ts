@@ -170,10 +170,14 @@ export class Kubelet {
       if (!isWanted()) return;
       await delay(pollMs);
     }
-    await this.api("POST", `${path}/binding`, {
-      metadata: { name },
+    // The pod may have been deleted or replaced since the last poll. The scheduler then drops it.
+    const binding = await this.api("POST", `${path}/binding`, {
+      metadata: { name, uid },
       target: { kind: "Node", name: "machine" },
+    }).catch((error) => {
+      if (!/is being deleted|UID in precondition/.test(error.message)) throw error;
     });
+    if (binding === undefined) return;
     const user = pod.spec.securityContext;
     for (const { source, isWritable } of mounts) if (isWritable) applyFsGroup(source, user.fsGroup);
     const sandbox = await this.containers.addSandbox();
