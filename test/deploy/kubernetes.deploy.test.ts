@@ -213,7 +213,8 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
           [0, 1, 2, 3, 4].map((ordinal) => cluster.api("GET", `${base}/pods/keyhold5-${ordinal}`)),
         );
       const before = await ids();
-      await helm("keyhold5", { ...next, replicaCount: 3, skipQuorumCheck: true }, "--no-hooks");
+      const values = { ...next, replicaCount: 3, skipQuorumCheck: true };
+      expect(await helm("keyhold5", values, "--no-hooks")).toContain("skipQuorumCheck is set");
       await until(
         "keyhold5-2 is replaced",
         waitMs,
