@@ -80,6 +80,10 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
     rmSync(directory, { recursive: true });
   });
 
+  /** From 1.37 on, the controller replaces unavailable pods first, and waits for them. */
+  const startsWithUnavailable = async () =>
+    Number.parseInt((await cluster.api("GET", "/version")).minor, 10) >= 37;
+
   /** Resolves when the release's running Job has seen this state, and has acted on it. */
   const untilAwaited = (name: string, state: string) =>
     until(`the Job waits for ${state}`, waitMs, () =>
@@ -206,7 +210,7 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
         : expect(upgrade).rejects.toThrow(result));
     });
 
-    test("the controller deletes surplus pods and the highest outdated one together, while a lower pod is down", async () => {
+    test("the controller deletes surplus pods and an outdated one together, while a pod is down", async () => {
       await report("keyhold5", "-++++");
       const ids = () =>
         Promise.all(
@@ -215,16 +219,18 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       const before = await ids();
       const values = { ...next, replicaCount: 3, skipQuorumCheck: true };
       expect(await helm("keyhold5", values, "--no-hooks")).toContain("skipQuorumCheck is set");
+      const [first, expected] = (await startsWithUnavailable())
+        ? [0, [false, true, true, false, false]]
+        : [2, [true, true, false, false, false]];
       await until(
-        "keyhold5-2 is replaced",
+        `keyhold5-${first} is replaced`,
         waitMs,
-        async () =>
-          (await podOf("keyhold5-2")).metadata.uid !== before[2].metadata.uid || undefined,
+        async () => (await podOf(`keyhold5-${first}`)).metadata.uid !== before[first].metadata.uid,
       );
       const kept = (await ids()).map(
         (pod, ordinal) => pod?.metadata.uid === before[ordinal].metadata.uid,
       );
-      expect(kept).toEqual([true, true, false, false, false]);
+      expect(kept).toEqual(expected);
     });
 
     test("after kubectl has scaled to a number other than zero, Helm must force the conflict once", async () => {
@@ -426,19 +432,19 @@ describe.skipIf(lacks(...controlPlanePrograms))("on Kubernetes", transcript, () 
       },
     );
 
-    step(
-      "an update that skips the chart's checks, as Argo CD does, waits while a voter is down",
-      async () => {
-        await release.kubelet.powerOff("keyhold-1");
-        await release.helm("upgrade", { podLabels: { team: "platform" }, skipQuorumCheck: true });
-        await release.untilLogged(
-          /keyhold-2 must not stop yet: the cluster would lose its quorum.*: keyhold-1/,
-        );
-        await release.moreWrites();
-        release.kubelet.powerOn();
-        await release.rolledOut();
-      },
-    );
+    step("an update that skips the chart's checks waits while a voter is down", async () => {
+      await release.kubelet.powerOff("keyhold-1");
+      await release.helm("upgrade", { podLabels: { team: "platform" }, skipQuorumCheck: true });
+      // Such a controller deletes this pod only if it still takes the other for ready.
+      if (await startsWithUnavailable())
+        await cluster.api("DELETE", `${release.base}/pods/keyhold-2`);
+      await release.untilLogged(
+        /keyhold-2 must not stop yet: the cluster would lose its quorum.*: keyhold-1/,
+      );
+      await release.moreWrites();
+      release.kubelet.powerOn();
+      await release.rolledOut();
+    });
 
     step(
       "pods that are deleted at once, as when machines expire, stop one at a time, even with --now",
