@@ -31,7 +31,10 @@ export function useDatabases() {
 
   return async (route: "direct" | "pgbouncer" = "direct") => {
     const name = `test_${++count}`;
-    await openPool(addressOf(server.direct)).query(`CREATE DATABASE ${name}`);
+    const owner = openPool(addressOf(server.direct));
+    await owner.query(`CREATE DATABASE ${name}`);
+    // A database has 300 files. Once they are on disk, deleting those of all tests can take minutes.
+    onTestFinished(async () => void (await owner.query(`DROP DATABASE ${name} WITH (FORCE)`)));
     const admin = openPool(addressOf(server.direct, name));
     await admin.query(guideBlock("sql"));
     const address = addressOf(server[route], name);
