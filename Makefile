@@ -28,7 +28,7 @@ CUTS ?= 20
 TAG :=
 
 bin := node_modules/.bin
-# The native compiler is ten times faster. The generator and tests need the API of `typescript`.
+# The native compiler is ten times faster. CONTRIBUTING.md says why `typescript` stays too.
 tsc := node node_modules/typescript-native/bin/tsc
 # The many processes that tests start share compiled code.
 vitest := NODE_COMPILE_CACHE="$(CURDIR)/node_modules/.cache/compiled" $(bin)/vitest run --config test/vitest.config.ts
