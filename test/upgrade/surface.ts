@@ -6,10 +6,10 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Command } from "commander";
 import ts from "typescript";
 import { parse } from "yaml";
 import { addConnectionFlags } from "../../src/tools/cli/cluster/connection-flags.ts";
+import { Command } from "../../src/tools/cli/command.ts";
 import { subcommands } from "../../src/tools/cli/subcommands.ts";
 import { TestCluster } from "../kit/test-cluster.ts";
 

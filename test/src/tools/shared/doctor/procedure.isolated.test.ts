@@ -4,13 +4,14 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join, relative } from "node:path";
-import { Command } from "commander";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createClient } from "../../../../../openapi/client/index.ts";
+import { Command } from "../../../../../src/tools/cli/command.ts";
 import { defineDoctor } from "../../../../../src/tools/cli/commands/doctor.ts";
 import { defineOkToStop } from "../../../../../src/tools/cli/commands/ok-to-stop.ts";
 import { instructionsOf, inventoryOf } from "../../../../../src/tools/cli/doctor/instructions.ts";
 import { listLocation } from "../../../../../src/tools/cli/doctor/listing.ts";
+import { exitCodes } from "../../../../../src/tools/cli/terminal/exit-codes.ts";
 import { findingsOf } from "../../../../../src/tools/shared/doctor/findings.ts";
 import {
   chooseProcedure,
@@ -24,12 +25,14 @@ import { ordinaryStatus } from "../../../../kit/status.ts";
 import { temporaryDirectory } from "../../../../kit/temporary-directory.ts";
 
 const session = vi.hoisted(() => ({}));
-vi.mock("../../../../../src/tools/cli/cluster/session.ts", async (original) => ({
-  ...(await original()),
-  onCluster: (action) => async (flags) => {
-    session.exit = await action({ ...session, flags });
-  },
-}));
+vi.mock("../../../../../src/tools/cli/cluster/session.ts", async (original) => {
+  const real = await original();
+  const withClusterFlags = (command, output) =>
+    Object.assign(real.withClusterFlags(command, output), {
+      onCluster: (work) => command.action((flags) => work({ ...session, flags })),
+    });
+  return { ...real, withClusterFlags };
+});
 
 const ids = ["n1", "n2", "n3"];
 const urls = ids.map((id) => `http://${id}`);
@@ -349,10 +352,13 @@ test.each([
 describe("the commands", () => {
   async function run(define, args) {
     const errors = vi.spyOn(console, "error").mockImplementation(() => {});
-    onTestFinished(() => errors.mockRestore());
+    onTestFinished(() => {
+      errors.mockRestore();
+      process.exitCode = undefined;
+    });
     const command = new Command();
     define(command);
-    await command.parseAsync(args, { from: "user" });
+    await command.run(args);
     return errors.mock.calls.join("\n");
   }
 
@@ -367,7 +373,7 @@ describe("the commands", () => {
       },
     });
     const stderr = await run(defineDoctor, args);
-    return { stderr, findings, exit: session.exit };
+    return { stderr, findings, exit: process.exitCode };
   }
 
   test.each([
@@ -384,7 +390,7 @@ describe("the commands", () => {
 
   test("doctor suggests a local cluster only if it prints no procedure", async () => {
     expect(await doctor([], "--lost", `${urls},backups`)).toMatchObject({
-      exit: "unavailable",
+      exit: exitCodes.unavailable,
       stderr: expect.stringMatching(/ECONNREFUSED \(unreachable\)$/),
       findings: [{ procedure: { name: "start-empty" } }],
     });
@@ -401,9 +407,6 @@ describe("the commands", () => {
       ...["PEER_CERT", "PEER_KEY", "CLUSTER_CA"].map((name) => `KEYHOLD_${name}_FILE=${file}`),
     ];
     writeFileSync(file, settings.join("\n"));
-    onTestFinished(() => {
-      process.exitCode = undefined;
-    });
     expect(await run(defineOkToStop, ["--config", file])).toContain("certificate for peers");
     expect(process.exitCode).toBe(1);
   });
