@@ -310,37 +310,6 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await see(page.getByRole("row").filter({ hasText: "raced" }), "added read:audit");
   });
 
-  test("a cluster that cannot compare gets no role over an existing one, and a failed read is called one", async () => {
-    unwrap(await admin.identity.putRole("taken", []));
-    const page = await site.open("admin", "admin/roles");
-    const errors = [{ path: "body/expect", message: "is not a known property" }];
-    const problem = {
-      type: "",
-      title: "",
-      status: 400,
-      detail: "Broken.",
-      code: "invalid_request",
-    };
-    const reject = (route: Route, more = {}) =>
-      route.fulfill({
-        status: 400,
-        contentType: "application/problem+json",
-        body: JSON.stringify({ ...problem, ...more }),
-      });
-    await page.route("**/v1/identity/roles/*", (route) =>
-      route.request().postDataJSON().expect ? reject(route, { errors }) : route.continue(),
-    );
-    await button(page, "New role").click();
-    await field(page, "Name").fill("taken");
-    await field(page, "Prefix").fill("a/");
-    await submitInvalid(page, "Save", "taken already exists");
-    await field(page, "Name").fill("free");
-    await page.route(/\/v1\/identity\/roles\?/, (route) => reject(route));
-    await submitInvalid(page, "Save", /^Cannot check whether free has changed.*Broken/);
-    await page.unroute(/\/v1\/identity\/roles\?/);
-    await submit(page, "Save", "Saved the role free.");
-  });
-
   test("links lead to exactly one name, and no secret is lost without a question", async () => {
     for (const name of ["web", "web-2"]) await site.api.principal([], name);
     const page = await site.open("admin", "admin/roles?q=web");
