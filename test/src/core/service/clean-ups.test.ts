@@ -53,7 +53,7 @@ test.each([
   ["a break", make.acquire("l"), () => make.breakLock("l")],
   [
     "the release of one lock of a set",
-    make.acquireAll(["l", "m"]),
+    make.acquireAll(["k", "l"]),
     ({ leaseId }, { holders }) => make.release("l", leaseId, holders[0].fence),
   ],
   [
