@@ -19,10 +19,14 @@ export function movesKey({ key }: { readonly key: string }, tables: TableReader)
 
 /** For a command that ends a hold of the lock `name`: the one with `fence`, or else the oldest. */
 export function movesHold(
-  { name, fence }: { readonly name: string; readonly fence?: number },
+  body: { readonly name: string; readonly fence?: number; readonly leaseId?: LeaseId },
   tables: TableReader,
   bytesMax: number,
 ): number {
+  const { name, fence, leaseId } = body;
+  // A release names its lease, which usually has nothing attached. One read then settles it.
+  if (leaseId !== undefined && !tables.get("leases", leaseKey(leaseId))?.holdingCount) return 0;
+
   const hold = readLock(tables, name).holders.find((one) => (fence ?? one.fence) === one.fence);
   if (hold === undefined) return 0;
   const lease = tables.get("leases", leaseKey(hold.leaseId));
