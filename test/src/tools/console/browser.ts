@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { delimiter, join } from "node:path";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, chromium, type Locator, type Page } from "playwright-core";
 
 const folders = (process.env["PATH"] ?? "").split(delimiter);
 /** The full browser also renders its own toolbar for each page, even when it is headless. */
@@ -50,6 +50,15 @@ export async function openPage(
   });
   await page.goto(url);
   return { page, problems };
+}
+
+/**
+ * Replaces the text of a field with the keyboard. `fill` sets the browser's selection instead, which
+ * the code editor resets if it redraws before it has noticed. The old text would then stay.
+ */
+export async function retype(field: Locator, text: string): Promise<void> {
+  await field.press("ControlOrMeta+a");
+  await field.page().keyboard.insertText(text);
 }
 
 /**

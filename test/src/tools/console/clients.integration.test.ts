@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../../kit/api/guarded-api.ts";
 import { page as listOf, liveNumbers, rejecting, row } from "../cli/clients/kit.ts";
-import { hasBrowser } from "./browser.ts";
+import { hasBrowser, retype } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
 import { press } from "./keyboard.ts";
 
@@ -21,7 +21,7 @@ describe.skipIf(!hasBrowser)("clients in the console", () => {
   const rowsOf = (page) => page.getByRole("table", { name: "Clients" }).locator("tbody tr");
   const save = async (page, value: string) => {
     await button(page, "Edit").click();
-    await page.getByRole("textbox", { name: /^Value/ }).fill(value);
+    await retype(page.getByRole("textbox", { name: /^Value/ }), value);
     await button(page, "Save").click();
   };
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { projectRoot } from "../../../kit/project-root.ts";
-import { hasBrowser } from "./browser.ts";
+import { hasBrowser, retype } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
 import { press } from "./keyboard.ts";
 
@@ -135,12 +135,12 @@ describe.skipIf(!hasBrowser)("the console", () => {
       await page.evaluate(`location.hash = "config/${key}"`);
       await page.getByRole("heading", { name: key }).waitFor();
       await button(page, "Edit").click();
-      await value(page).fill(text);
+      await retype(value(page), text);
     };
     await edit("draft/pool", '{"size":"many"}');
     await page.getByText("must be integer").waitFor();
     await checkLooks(page, "editor");
-    await value(page).fill('{"size":2,"id":12345678901234567890}');
+    await retype(value(page), '{"size":2,"id":12345678901234567890}');
     await page.getByLabel("Comment (optional)").fill("more load");
     await button(page, "Add to draft").click();
     await button(page, "Edit").click();
@@ -213,7 +213,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await page.getByTestId("key-edit/pool").waitFor();
     await button(page, "New key").click();
     await page.getByLabel("Key", { exact: true }).fill("edit/greeting");
-    await value(page).fill(hostile);
+    await retype(value(page), hostile);
     await page.getByText("choose the type String").waitFor();
     await page.getByLabel("Type").selectOption("string");
     await button(page, "Save").click();
@@ -512,7 +512,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     const ann = await site.open("ann", "config/prod/pool");
     const propose = async (text: string) => {
       await button(ann, "Edit").click();
-      await value(ann).fill(text);
+      await retype(value(ann), text);
       await ann.getByLabel("Comment (required)").fill(hostile);
       await ann.getByText("Approving detaches prod/pool").first().waitFor();
       await button(ann, "Propose").click();

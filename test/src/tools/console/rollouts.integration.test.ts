@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { sendAs } from "../../../kit/api/guarded-api.ts";
-import { hasBrowser } from "./browser.ts";
+import { hasBrowser, retype } from "./browser.ts";
 import { checkLooks, hostile, startConsole, type TestConsole } from "./console.ts";
 import { press } from "./keyboard.ts";
 
@@ -49,7 +49,7 @@ describe.skipIf(!hasBrowser)("rollouts in the console", () => {
       .and(page.getByLabel("Key", { exact: true }))
       .waitFor();
     await page.keyboard.insertText(hostile);
-    await page.getByRole("textbox", { name: /^Value/ }).fill(hostile);
+    await retype(page.getByRole("textbox", { name: /^Value/ }), hostile);
     await page.getByLabel("Duration of step 2").fill("2");
     await page.getByLabel("Unit of step 2").press("h");
     await press(button(page, "Add step"), "Enter");

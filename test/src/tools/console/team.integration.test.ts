@@ -10,7 +10,7 @@ import { freePorts } from "../../../kit/ports.ts";
 import { TestCluster } from "../../../kit/test-cluster.ts";
 import { until } from "../../../kit/until.ts";
 import { keyhold } from "../cli/command.ts";
-import { hasBrowser, openPage, startBrowser, type Watched } from "./browser.ts";
+import { hasBrowser, openPage, retype, startBrowser, type Watched } from "./browser.ts";
 import { checkLooks } from "./console.ts";
 
 const button = (scope, name: string) => scope.getByRole("button", { name, exact: true });
@@ -247,7 +247,7 @@ describe.skipIf(!hasBrowser || !hasNginx)("a team behind a proxy", () => {
     await put("prod/web/pool", { size: 1 });
     const { page, tokenId } = await open("ann", "#config/prod/web/pool");
     await button(page, "Edit").click();
-    await value(page).fill('{"size":2}');
+    await retype(value(page), '{"size":2}');
     unwrap(await admin.identity.revokeToken(tokenId));
     const dialog = page.getByRole("dialog", { name: "Sign in again" });
     const signIn = async (token: string) => {

@@ -1,7 +1,7 @@
 /** A write is the one that was shown, its outcome is shown, and it loses no one's work. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { createClient, type KeyholdClient, unwrap } from "../../../../openapi/client/index.ts";
-import { hasBrowser } from "./browser.ts";
+import { hasBrowser, retype } from "./browser.ts";
 import { checkLooks, startConsole, type TestConsole } from "./console.ts";
 import { holdWrites, loseResponses } from "./slow-node.ts";
 
@@ -34,7 +34,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
   };
   const edit = async (page, text: string, action: string) => {
     await button(page, "Edit").click();
-    await value(page).fill(text);
+    await retype(value(page), text);
     await button(page, action).click();
   };
 
@@ -162,7 +162,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
       (["ann", "bob"] as const).map((name) => site.open(name, "config/both/k")),
     );
     await button(ann, "Edit").click();
-    await value(ann).fill('{"hosts":["a","ann"],"size":1}');
+    await retype(value(ann), '{"hosts":["a","ann"],"size":1}');
     await edit(bob, '{"hosts":["a","bob"],"size":2}', "Save");
     await see(bob, /^Saved\.$/);
     await button(ann, "Save").click();
@@ -183,7 +183,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await site.put("both/text", "one\ntwo\n", "text/plain");
     const page = await site.open("ann", "config/both/text");
     await button(page, "Edit").click();
-    await value(page).fill("one\nmine\n");
+    await retype(value(page), "one\nmine\n");
     await site.put("both/text", "theirs\ntwo\n", "text/plain");
     await button(page, "Save").click();
     const added = page.getByTestId("conflict").locator("ins");
