@@ -463,7 +463,7 @@ export type SchemaViolation = {
 /** The commands that keep or give up a lease, a hold or a queue position. */
 export type HolderCommand = BodyOf<(typeof holderKinds)[number]>;
 
-const holderKinds = [
+export const holderKinds = [
   "leaseRenew",
   "leaseRevoke",
   "lockRelease",

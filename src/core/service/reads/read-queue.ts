@@ -70,17 +70,19 @@ export class ReadQueue {
   }
 
   add(read: ReadyRead): void {
+    if (this.#isClosed || this.admit(read.priority)) return void this.#run(read);
     const task = (): void => {
       this.#queued.delete(task);
-      const error = this.#errorOf(read, this.#clock.monotonicMs());
-      if (error === undefined) read.run();
-      else read.reject(error);
+      this.#run(read);
     };
-    if (this.#isClosed || this.admit(read.priority)) task();
-    else {
-      this.#queued.set(task, read);
-      this.#scheduler.schedule(read.priority, task);
-    }
+    this.#queued.set(task, read);
+    this.#scheduler.schedule(read.priority, task);
+  }
+
+  #run(read: ReadyRead): void {
+    const error = this.#errorOf(read, this.#clock.monotonicMs());
+    if (error === undefined) read.run();
+    else read.reject(error);
   }
 
   /** Rejects the reads that have timed out or lost their client. Called once per tick. */
