@@ -9,6 +9,27 @@ export function positionOf(service: Pick<KeyholdService, "position">): string {
   return `${storeId}.${appliedIndex}`;
 }
 
+/** Flushes the outboxes of a node in one task, because one commit answers many sockets. */
+export class Outboxes {
+  readonly context: RouteContext;
+  #due: Outbox[] = [];
+
+  constructor(context: RouteContext) {
+    this.context = context;
+  }
+
+  flushSoon(outbox: Outbox): void {
+    if (this.#due.push(outbox) === 1) this.context.ports.eventLoop.soon(this.#flushDue);
+  }
+
+  readonly #flushDue = (): void => {
+    const due = this.#due;
+    this.#due = [];
+    const position = JSON.stringify(positionOf(this.context.service));
+    for (const outbox of due) outbox.flushUnlessBehind(position);
+  };
+}
+
 /**
  * Gathers a socket's answers into few messages for each event-loop iteration. While the kernel is
  * behind, they keep gathering. So the socket's buffer empties regularly if the client reads at all,
@@ -18,24 +39,24 @@ export function positionOf(service: Pick<KeyholdService, "position">): string {
  */
 export class Outbox {
   readonly #socket: CallSocket;
-  readonly #context: RouteContext;
+  readonly #outboxes: Outboxes;
   readonly #currentWindow: () => number | undefined;
-  readonly #messages: { answers: string; bytes: number }[] = [];
+  #messages: { answers: string; bytes: number }[] = [];
   readonly #changedJobs = new Set<string>();
   #bytes = 0;
   /** As of the first waiting answer. By the flush, its commit has ended the backlog. */
   #window: number | undefined;
   #isScheduled = false;
 
-  constructor(socket: CallSocket, currentWindow: () => number | undefined, context: RouteContext) {
+  constructor(socket: CallSocket, currentWindow: () => number | undefined, outboxes: Outboxes) {
     this.#currentWindow = currentWindow;
     this.#socket = socket;
-    this.#context = context;
+    this.#outboxes = outboxes;
   }
 
   /** Whether a result may be added. That of a write that has succeeded is small, and always may. */
   fits(bytes: number, isRead: boolean): boolean {
-    const { calls, responses } = this.#context.limits;
+    const { calls, responses } = this.#outboxes.context.limits;
     const bytesMax = this.#socket.writer.hasBudget ? calls.unsentBytesMax : responses.smallBytesMax;
     return bytes <= calls.answerBytesMax && (!isRead || this.#bytes + bytes <= bytesMax);
   }
@@ -53,7 +74,10 @@ export class Outbox {
     const bytes = text.length - json.length + bodyBytes + 1;
     const last = this.#messages.at(-1);
     if (last === undefined) this.#window = this.#currentWindow();
-    if (last === undefined || last.bytes + bytes > this.#context.limits.calls.answerBytesMax)
+    if (
+      last === undefined ||
+      last.bytes + bytes > this.#outboxes.context.limits.calls.answerBytesMax
+    )
       this.#messages.push({ answers: text, bytes });
     else {
       last.answers += `,${text}`;
@@ -73,20 +97,21 @@ export class Outbox {
   }
 
   /** Writes everything now, even if the kernel is behind. */
-  flush(): void {
+  flush(position = JSON.stringify(positionOf(this.#outboxes.context.service))): void {
     if (this.#bytes === 0) return;
     const { writer } = this.#socket;
-    const messages = this.#messages.splice(0);
+    const messages = this.#messages;
+    this.#messages = [];
     this.#bytes = 0;
     if (messages.length + this.#changedJobs.size > 1) writer.cork();
-    const position = JSON.stringify(positionOf(this.#context.service));
     const window = this.#window;
     const head = `"position":${position}${window === undefined ? "" : `,"window":${window}`}`;
     for (const { answers } of messages)
       writer.sendRequested("answers", `{${head},"answers":[${answers}]}`);
+    if (this.#changedJobs.size === 0) return;
     for (const name of this.#changedJobs)
       writer.sendRequested("job:changed", JSON.stringify({ name }));
-    if (this.#changedJobs.size > 0) this.#changedJobs.clear();
+    this.#changedJobs.clear();
   }
 
   #added(bytes: number): void {
@@ -94,15 +119,15 @@ export class Outbox {
     this.#socket.writer.countWaiting(bytes);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#context.ports.eventLoop.soon(this.#flushUnlessBehind);
+    this.#outboxes.flushSoon(this);
   }
 
-  readonly #flushUnlessBehind = (): void => {
+  flushUnlessBehind(position: string): void {
     this.#isScheduled = false;
     try {
-      if (!this.#socket.writer.isBehind) this.flush();
+      if (!this.#socket.writer.isBehind) this.flush(position);
     } catch (error) {
       this.#socket.failed(error);
     }
-  };
+  }
 }
