@@ -189,7 +189,7 @@ export type Signatures<Api> = {
 
 const noCallback = kind("left out, because it is never called", (next) => !callback.fits(next));
 
-/** Returns `run` behind the checks of its signature. */
+/** Returns `run` behind the checks of its signature. What it throws becomes a rejection. */
 function checked<Run extends (...args: never[]) => unknown>(
   method: string,
   { effect, parameters }: Signature,
@@ -210,7 +210,12 @@ function checked<Run extends (...args: never[]) => unknown>(
         : Promise.reject(new TypeError(message));
     }
     if (optionsAt >= 0 && args[optionsAt] === null) args[optionsAt] = undefined;
-    return run(...(args as never[]));
+    if (effect === "stream") return run(...(args as never[]));
+    try {
+      return run(...(args as never[]));
+    } catch (error) {
+      return Promise.reject(error);
+    }
   };
   return wrapped as unknown as Run;
 }

@@ -9,7 +9,7 @@ function checkWith(call, signal = new AbortController().signal) {
 test("a renewal that was seen counts for the rest of its run, and not for the next run", async () => {
   const remaining = [1_000, 2_000, 3_000, 300];
   const check = checkWith(async () =>
-    ok({ data: { remainingMs: remaining.shift(), leaseVersion: `${remaining.length}` } }),
+    ok({ remainingMs: remaining.shift(), leaseVersion: `${remaining.length}` }),
   );
   const seen = [];
   for (const fence of [1, 1, 1, 2, 2]) seen.push(await check({ fence }));
