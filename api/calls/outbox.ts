@@ -9,27 +9,6 @@ export function positionOf(service: Pick<KeyholdService, "position">): string {
   return `${storeId}.${appliedIndex}`;
 }
 
-/** Flushes the outboxes of a node in one task, because one commit answers many sockets. */
-export class Outboxes {
-  readonly context: RouteContext;
-  #due: Outbox[] = [];
-
-  constructor(context: RouteContext) {
-    this.context = context;
-  }
-
-  flushSoon(outbox: Outbox): void {
-    if (this.#due.push(outbox) === 1) this.context.ports.eventLoop.soon(this.#flushDue);
-  }
-
-  readonly #flushDue = (): void => {
-    const due = this.#due;
-    this.#due = [];
-    const position = JSON.stringify(positionOf(this.context.service));
-    for (const outbox of due) outbox.flushUnlessBehind(position);
-  };
-}
-
 /**
  * Gathers a socket's answers into few messages for each event-loop iteration. While the kernel is
  * behind, they keep gathering. So the socket's buffer empties regularly if the client reads at all,
@@ -39,24 +18,24 @@ export class Outboxes {
  */
 export class Outbox {
   readonly #socket: CallSocket;
-  readonly #outboxes: Outboxes;
+  readonly #context: RouteContext;
   readonly #currentWindow: () => number | undefined;
-  #messages: { answers: string; bytes: number }[] = [];
+  readonly #messages: { answers: string; bytes: number }[] = [];
   readonly #changedJobs = new Set<string>();
   #bytes = 0;
   /** As of the first waiting answer. By the flush, its commit has ended the backlog. */
   #window: number | undefined;
   #isScheduled = false;
 
-  constructor(socket: CallSocket, currentWindow: () => number | undefined, outboxes: Outboxes) {
+  constructor(socket: CallSocket, currentWindow: () => number | undefined, context: RouteContext) {
     this.#currentWindow = currentWindow;
     this.#socket = socket;
-    this.#outboxes = outboxes;
+    this.#context = context;
   }
 
   /** Whether a result may be added. That of a write that has succeeded is small, and always may. */
   fits(bytes: number, isRead: boolean): boolean {
-    const { calls, responses } = this.#outboxes.context.limits;
+    const { calls, responses } = this.#context.limits;
     const bytesMax = this.#socket.writer.hasBudget ? calls.unsentBytesMax : responses.smallBytesMax;
     return bytes <= calls.answerBytesMax && (!isRead || this.#bytes + bytes <= bytesMax);
   }
@@ -74,10 +53,7 @@ export class Outbox {
     const bytes = text.length - json.length + bodyBytes + 1;
     const last = this.#messages.at(-1);
     if (last === undefined) this.#window = this.#currentWindow();
-    if (
-      last === undefined ||
-      last.bytes + bytes > this.#outboxes.context.limits.calls.answerBytesMax
-    )
+    if (last === undefined || last.bytes + bytes > this.#context.limits.calls.answerBytesMax)
       this.#messages.push({ answers: text, bytes });
     else {
       last.answers += `,${text}`;
@@ -97,21 +73,20 @@ export class Outbox {
   }
 
   /** Writes everything now, even if the kernel is behind. */
-  flush(position = JSON.stringify(positionOf(this.#outboxes.context.service))): void {
+  flush(): void {
     if (this.#bytes === 0) return;
     const { writer } = this.#socket;
-    const messages = this.#messages;
-    this.#messages = [];
+    const messages = this.#messages.splice(0);
     this.#bytes = 0;
     if (messages.length + this.#changedJobs.size > 1) writer.cork();
+    const position = JSON.stringify(positionOf(this.#context.service));
     const window = this.#window;
     const head = `"position":${position}${window === undefined ? "" : `,"window":${window}`}`;
     for (const { answers } of messages)
       writer.sendRequested("answers", `{${head},"answers":[${answers}]}`);
-    if (this.#changedJobs.size === 0) return;
     for (const name of this.#changedJobs)
       writer.sendRequested("job:changed", JSON.stringify({ name }));
-    this.#changedJobs.clear();
+    if (this.#changedJobs.size > 0) this.#changedJobs.clear();
   }
 
   #added(bytes: number): void {
@@ -119,15 +94,15 @@ export class Outbox {
     this.#socket.writer.countWaiting(bytes);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#outboxes.flushSoon(this);
+    this.#context.ports.eventLoop.soon(this.#flushUnlessBehind);
   }
 
-  flushUnlessBehind(position: string): void {
+  readonly #flushUnlessBehind = (): void => {
     this.#isScheduled = false;
     try {
-      if (!this.#socket.writer.isBehind) this.flush(position);
+      if (!this.#socket.writer.isBehind) this.flush();
     } catch (error) {
       this.#socket.failed(error);
     }
-  }
+  };
 }

@@ -4,14 +4,11 @@
  * write to the log without limit.
  */
 import { err, type Result } from "../../src/core/base/result.ts";
-import {
-  type Caller,
-  type CommandBody,
-  type CommandResults,
-  type HolderCommand,
-  holderKinds,
-  type ServiceError,
-  type WriteOptions,
+import type {
+  CommandResults,
+  HolderCommand,
+  ServiceError,
+  WriteOptions,
 } from "../../src/core/service/service.ts";
 import type { RateLimited } from "../contract/problem.ts";
 import type { RouteContext } from "../http/context.ts";
@@ -24,15 +21,6 @@ type Context = Pick<RouteContext, "service"> &
 type Executed<Kind extends HolderCommand["kind"]> = Promise<
   Result<CommandResults[Kind], ServiceError | RateLimited>
 >;
-
-/** Whether a command needs `executeForHolder`. */
-export function isRateLimited(
-  command: CommandBody,
-  caller: Caller,
-  { rateLimiter }: Pick<Context, "rateLimiter">,
-): command is HolderCommand {
-  return rateLimiter.appliesTo(caller) && holderKinds.some((kind) => kind === command.kind);
-}
 
 /** Like `KeyholdService.execute`, subject to the caller's rate limit. */
 export function executeForHolder<Kind extends HolderCommand["kind"]>(

@@ -8,6 +8,7 @@ import {
   type ReadOptions,
   termsOf,
   toFence,
+  toTicket,
   type WriteOptions,
 } from "../../src/core/service/service.ts";
 import { remaining } from "../../src/core/wire/shapes.ts";
@@ -15,8 +16,10 @@ import type { BodyOf } from "../contract/contract.ts";
 import { keyOf, leaseIdOf, ownerOf, parseItems } from "../contract/fields.ts";
 import { invalidRequest, type Problem, tooManyOpen } from "../contract/problem.ts";
 import type { RouteContext } from "../http/context.ts";
+import type { FlowControl } from "../limits/flow-control.ts";
 import { failForHolder } from "./broken-holds.ts";
 import { fail, json, neverAborted, type RouteResult, readHeaders } from "./handler.ts";
+import { executeForHolder } from "./holder-writes.ts";
 import { type Acquire, type LockWait, type LockWaitContext, waitForLock } from "./lock-wait.ts";
 import { longPollOf } from "./long-poll.ts";
 
@@ -96,20 +99,26 @@ type Terms = Pick<BodyOf<"acquireLock">, keyof HoldTerms> &
     Exclude<keyof BodyOf<"acquireLock">, "ttlMs" | "leaseId" | "waitMs" | "owner" | "limit">
   >;
 
-export function acquireCommandOf({ name, body, names }: AcquireRequest): Result<Acquire, Problem> {
+function acquireCommandOf({ name, body, names = [] }: AcquireRequest): Result<Acquire, Problem> {
   const owner = ownerOf(body.owner);
   if (!owner.ok) return owner;
   const lease = leaseChoiceOf(body);
   if (!lease.ok) return lease;
   const { waitMs = 0, limit = 1 } = body;
-  const kind = "lockAcquire";
-  const command: Acquire = { kind, name, lease: lease.value, waitMs, owner: owner.value, limit };
-  Object.assign(command, termsOf(body satisfies Terms));
-  return ok(names && names.length > 1 ? { ...command, others: names.slice(1) } : command);
+  return ok({
+    kind: "lockAcquire",
+    name,
+    lease: lease.value,
+    waitMs,
+    owner: owner.value,
+    limit,
+    ...termsOf(body satisfies Terms),
+    ...(names.length > 1 && { others: names.slice(1) }),
+  });
 }
 
-export function acquiredJson(
-  { name, names }: Omit<AcquireRequest, "body">,
+function acquiredJson(
+  { name, names }: AcquireRequest,
   result: LockAcquired,
   requestId: string,
   context: RouteContext,
@@ -172,6 +181,46 @@ function setJson(
     { locks, storeId, leaseId, ttlMs, remainingMs, ticket: ticket ?? undefined },
     { leaseId },
   );
+}
+
+/** Releases a lock. */
+export async function release(
+  hold: { readonly name: string; readonly leaseId: string; readonly fence: number },
+  options: WriteOptions,
+  context: RouteContext & Pick<FlowControl, "rateLimiter">,
+): Promise<RouteResult<"releaseLock">> {
+  const { name } = hold;
+  const leaseId = leaseIdOf(hold.leaseId);
+  if (!leaseId.ok) return leaseId;
+  const fence = toFence(hold.fence);
+  const released = await executeForHolder<"lockRelease">(
+    { kind: "lockRelease", name, leaseId: leaseId.value, fence },
+    options,
+    context,
+  );
+  if (!released.ok)
+    return failForHolder(
+      released.error,
+      { name, fence, leaseId: leaseId.value },
+      options.caller,
+      context,
+    );
+  return json({ name, fence, ...released.value });
+}
+
+/** Takes a waiter out of the queue. */
+export async function cancelWait(
+  { name, ticket }: { readonly name: string; readonly ticket: number },
+  options: WriteOptions,
+  context: RouteContext & Pick<FlowControl, "rateLimiter">,
+): Promise<RouteResult<"cancelWait">> {
+  const cancelled = await executeForHolder<"lockCancel">(
+    { kind: "lockCancel", name, ticket: toTicket(ticket) },
+    options,
+    context,
+  );
+  if (!cancelled.ok) return fail(cancelled.error, context);
+  return json({ name, ticket, revision: cancelled.value.revision });
 }
 
 /** Checks that a fencing token still holds a lock. */

@@ -6,8 +6,7 @@ import type { ValidationError } from "../contract/parameters.ts";
 import { problemShape, storeChanged, validationProblem } from "../contract/problem.ts";
 import { rejectionOf } from "../limits/admission.ts";
 import { namedWriteOptionsOf, type RouteResult } from "../operations/handler.ts";
-import { acquireAndWait, proclaim } from "../operations/locks.ts";
-import { releaseOf, write } from "../operations/writes.ts";
+import { acquireAndWait, proclaim, release } from "../operations/locks.ts";
 import type { WatchContext } from "./context.ts";
 
 type Named = Omit<Schemas["LockReleaseMessage"], "leaseId" | "fence">;
@@ -40,9 +39,7 @@ export class LockMessages {
 
   release(message: unknown): Promise<object> {
     const checked = this.#context.contract.schema("LockReleaseMessage")(message);
-    return this.#handle("releaseLock", checked, (hold, options, context) =>
-      write(releaseOf(hold.name, hold), options, context),
-    );
+    return this.#handle("releaseLock", checked, release);
   }
 
   proclaim(message: unknown): Promise<object> {

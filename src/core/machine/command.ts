@@ -463,7 +463,7 @@ export type SchemaViolation = {
 /** The commands that keep or give up a lease, a hold or a queue position. */
 export type HolderCommand = BodyOf<(typeof holderKinds)[number]>;
 
-export const holderKinds = [
+const holderKinds = [
   "leaseRenew",
   "leaseRevoke",
   "lockRelease",

@@ -60,9 +60,9 @@ import type {
   KeyholdService,
   MembershipResult,
   NodeStatus,
+  NotCurrent,
   Position,
   ReadOptions,
-  Receiver,
   ServiceError,
   StateVerdict,
   Watch,
@@ -344,26 +344,14 @@ export class KeyholdNode implements KeyholdService {
     this.#driver.unreachable(peer);
   }
 
-  startWrite<Kind extends CommandBody["kind"]>(
-    command: Extract<CommandBody, { readonly kind: Kind }>,
-    options: WriteOptions,
-    receiver: Receiver<CommandResults[Kind]>,
-  ): void {
-    const replacedBy = this.#replacedBy;
-    // The node's own writes remain, such as those that recover administrator access.
-    if (replacedBy === null || options.caller.kind === "node")
-      return void this.#writer.write(command, options, receiver);
-    this.activity.proposalEnded("recovering", 0);
-    receiver.receive(err({ kind: "recovering", replacedBy }));
-  }
-
   execute<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
   ): Promise<Result<CommandResults[Kind], ServiceError>> {
-    return new Promise((receive, fail) =>
-      this.startWrite<Kind>(command, options, { receive, fail }),
-    );
+    // The node's own writes remain, such as those that recover administrator access.
+    if (this.#replacedBy !== null && options.caller.kind !== "node")
+      return this.#rejectWrite(this.#replacedBy);
+    return this.#writer.write<Kind>(command, options);
   }
 
   /**
@@ -371,13 +359,20 @@ export class KeyholdNode implements KeyholdService {
    * miss its grant. It needs no slot among the pending writes: the lock's queue has its own limit.
    */
   acquire(command: Acquire, options: AcquireOptions): Promise<Acquired> {
+    if (this.#replacedBy !== null) return this.#rejectWrite(this.#replacedBy);
+    return options.holdMs === 0
+      ? this.#writer.write<"lockAcquire">(command, options)
+      : this.#acquireAndPoll(command, options);
+  }
+
+  async #acquireAndPoll(command: Acquire, options: AcquireOptions): Promise<Acquired> {
     const { caller, signal } = options;
     // A pause of the process before the long poll starts must not make the request last longer.
     const deadlineMs = this.#nowMs() + options.timeoutMs + options.holdMs;
-    return new Promise((respond, fail) => {
-      const receive = (written: Acquired): void => {
-        const queued = written.ok && options.holdMs > 0 ? written.value : undefined;
-        if (queued?.kind !== "queued") return void respond(written);
+    let longPoll: Promise<Acquired> | undefined;
+    const written = await this.#writer.write<"lockAcquire">(command, options, (queued) => {
+      if (queued.kind === "granted") return;
+      longPoll = new Promise((respond) => {
         const { ticket, leaseId } = queued;
         const ownTtlMs = command.lease.kind === "own" ? queued.ttlMs : null;
         const isAllowed = () => this.#authorizer.allows(caller, command);
@@ -390,9 +385,9 @@ export class KeyholdNode implements KeyholdService {
           { queued, holdMs, signal, timers: this.#ports.timers },
           respond,
         );
-      };
-      this.startWrite<"lockAcquire">(command, options, { receive, fail });
+      });
     });
+    return longPoll ?? written;
   }
 
   hasExecuted(options: WriteOptions): boolean {
@@ -411,23 +406,13 @@ export class KeyholdNode implements KeyholdService {
     return this.#writer.check(command, options);
   }
 
-  startRead<Kind extends Query["kind"]>(
-    query: Extract<Query, { readonly kind: Kind }>,
-    options: ReadOptions,
-    receiver: Receiver<QueryResults[Kind]>,
-  ): void {
-    const replacedBy = this.#replacedBy;
-    if (this.#driver.isDiverged) receiver.receive(err({ kind: "recovering" }));
-    else if (replacedBy !== null && query.kind === "fence")
-      receiver.receive(err({ kind: "recovering", replacedBy }));
-    else this.#reader.read(query, options, receiver);
-  }
-
   read<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     options: ReadOptions,
   ): Promise<Result<QueryResults[Kind], ServiceError>> {
-    return new Promise((receive, fail) => this.startRead<Kind>(query, options, { receive, fail }));
+    if (this.#driver.isDiverged) return Promise.resolve(err({ kind: "recovering" }));
+    if (this.#replacedBy !== null && query.kind === "fence") return replacedError(this.#replacedBy);
+    return this.#reader.read<Kind>(query, options);
   }
 
   changeMembership(
@@ -445,8 +430,7 @@ export class KeyholdNode implements KeyholdService {
   }
 
   readonly confirmCurrent: KeyholdService["confirmCurrent"] = (options) => {
-    const replacedBy = this.#replacedBy;
-    if (replacedBy !== null) return Promise.resolve(err({ kind: "recovering", replacedBy }));
+    if (this.#replacedBy !== null) return replacedError(this.#replacedBy);
     return this.#reader.isRecovering
       ? Promise.resolve(err({ kind: "recovering" }))
       : this.#freshness.confirm(options);
@@ -731,4 +715,13 @@ export class KeyholdNode implements KeyholdService {
     this.#autopilot?.check(this.#ticks - (this.#ticks % ticksPerPublication), this.#nowMs());
     this.#pinHistory(this.#nowMs());
   }
+
+  #rejectWrite(replacedBy: string): Promise<Result<never, NotCurrent>> {
+    this.activity.proposalEnded("recovering", 0);
+    return replacedError(replacedBy);
+  }
+}
+
+function replacedError(replacedBy: string): Promise<Result<never, NotCurrent>> {
+  return Promise.resolve(err({ kind: "recovering", replacedBy }));
 }

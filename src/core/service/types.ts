@@ -116,27 +116,17 @@ export type Proof =
 /** `origin` is the client's address, for the audit log. */
 export type CallOptions = {
   readonly caller: Caller;
-  readonly origin?: Origin | undefined;
+  readonly origin?: Origin;
   readonly timeoutMs: number;
 };
 
 /** `targetsMax` lets the search stop once it has more targets than the caller can use. */
 export type NarrowingOptions = CallOptions & { readonly targetsMax?: number };
 
-/**
- * Gets the result of a write or a read, perhaps at once. Otherwise that usually happens inside a step
- * of the driver, and for a write before its changes are published.
- */
-export type Receiver<Value> = {
-  receive(result: Result<Value, ServiceError>): void;
-  /** Takes an unexpected exception, including one of `receive`. It must not throw. */
-  fail(error: unknown): void;
-};
-
 export type WriteOptions = {
   readonly caller: Caller;
   /** For the audit log. */
-  readonly origin?: Origin | undefined;
+  readonly origin?: Origin;
   /**
    * Makes the write idempotent: a retry with the same ID receives the first result. Null if the
    * write is never retried.
@@ -180,7 +170,7 @@ export type ReadOptions = {
    * Receives the revision that is read. The node may have applied more by the time the promise
    * settles.
    */
-  readonly onRead?: ((revision: Revision) => void) | undefined;
+  readonly onRead?: (revision: Revision) => void;
 };
 
 /** A cheap summary of this node's progress, included in every response. */
@@ -384,12 +374,6 @@ export type ChangeListener = {
  */
 export interface KeyholdService {
   /** Replicates a command. Succeeds once it is durable on a quorum and applied on this node. */
-  startWrite<Kind extends CommandBody["kind"]>(
-    command: Extract<CommandBody, { readonly kind: Kind }>,
-    options: WriteOptions,
-    receiver: Receiver<CommandResults[Kind]>,
-  ): void;
-  /** `startWrite` with a promise. */
   execute<Kind extends CommandBody["kind"]>(
     command: Extract<CommandBody, { readonly kind: Kind }>,
     options: WriteOptions,
@@ -417,12 +401,6 @@ export interface KeyholdService {
     command: Extract<CommandBody, { readonly kind: "lockAcquire" }>,
     options: WriteOptions & { readonly holdMs: number; readonly signal: AbortSignal },
   ): Promise<Result<CommandResults["lockAcquire"], ServiceError>>;
-  startRead<Kind extends Query["kind"]>(
-    query: Extract<Query, { readonly kind: Kind }>,
-    options: ReadOptions,
-    receiver: Receiver<QueryResults[Kind]>,
-  ): void;
-  /** `startRead` with a promise. */
   read<Kind extends Query["kind"]>(
     query: Extract<Query, { readonly kind: Kind }>,
     options: ReadOptions,

@@ -35,8 +35,6 @@ type Connection<Response> = {
   /** The held bytes wait among newcomers. */
   isDeferred: boolean;
   held: Buffer[];
-  /** The only held chunk is as it arrived, and has not stopped the socket. */
-  isHeldWhole: boolean;
   heldBytes: number;
   /** The end of the stream waits behind the held bytes. */
   isEndHeld: boolean;
@@ -98,7 +96,6 @@ export class ReadThrottle<Response extends ServerResponse> {
       newcomerMessages,
       isDeferred: false,
       held: [],
-      isHeldWhole: false,
       heldBytes: 0,
       isEndHeld: false,
       response: undefined,
@@ -165,7 +162,7 @@ export class ReadThrottle<Response extends ServerResponse> {
     if (connection !== undefined) connection.newcomerMessages = 0;
   }
 
-  /** Offers each chunk to `take`, unless it has waited with others. The stream gets those that it declines. */
+  /** Offers each chunk that need not wait to `take`. The stream gets those that it declines. */
   offerChunks(socket: object, take: (chunk: Buffer) => boolean): void {
     const connection = this.#connections.get(socket);
     if (connection !== undefined) connection.take = take;
@@ -206,13 +203,12 @@ export class ReadThrottle<Response extends ServerResponse> {
     if (isFirst && connection.newcomerMessages > 0) this.#deferIfCrowded(connection, chunk);
     const priority = this.#priorityOf(connection, chunk.length);
     const isInline = isFirst && isReady(connection) && this.#scheduler.admit(priority);
+    // A held chunk must go to the stream, because only that restarts a socket that was stopped.
     if (isInline && connection.take?.(chunk) === true) return true;
     connection.held.push(chunk);
     connection.heldBytes += chunk.length;
     const wantsMore = isInline && parseSome(connection);
     if (connection.heldBytes === 0) return wantsMore;
-    const keepsReading = isFirst && chunk.length <= smallRequestBytesMax;
-    connection.isHeldWhole = keepsReading && !isInline;
     this.#schedule(connection);
     this.#budget.set(connection, connection.heldBytes);
     // The first to go are connections that pipeline behind an unfinished response.
@@ -224,7 +220,7 @@ export class ReadThrottle<Response extends ServerResponse> {
     }
     // Stopping and restarting the socket takes two system calls, and most clients send nothing more
     // before their response.
-    return keepsReading;
+    return isFirst && chunk.length <= smallRequestBytesMax;
   }
 
   #deferIfCrowded(connection: Connection<Response>, chunk: Buffer): void {
@@ -256,13 +252,7 @@ export class ReadThrottle<Response extends ServerResponse> {
   }
 
   #parseHeld(connection: Connection<Response>): void {
-    // Any other chunk must go to the stream, because only that restarts a socket that was stopped.
-    const whole = connection.isHeldWhole && isReady(connection) ? connection.held[0] : undefined;
-    connection.isHeldWhole = false;
-    if (whole !== undefined && connection.take?.(whole) === true) {
-      connection.held = [];
-      connection.heldBytes = 0;
-    } else parseSome(connection);
+    parseSome(connection);
     this.#budget.set(connection, connection.heldBytes);
     this.#schedule(connection);
     if (connection.heldBytes > 0 || !connection.isEndHeld) return;

@@ -6,7 +6,6 @@ import type {
   MembershipResult,
   NodeId,
   NodeStatus,
-  Receiver,
   ServiceError,
   Watch,
   WatchOpenError,
@@ -94,24 +93,6 @@ export class FaultyService implements KeyholdService {
 
   execute: KeyholdService["execute"] = (command, options) =>
     this.#fault() ?? this.#service.execute(command, { ...options, ...this.#given });
-
-  startWrite: KeyholdService["startWrite"] = (command, options, receiver) => {
-    if (this.#faults.length > 0) this.#deliverFault(receiver);
-    else this.#service.startWrite(command, { ...options, ...this.#given }, receiver);
-  };
-
-  startRead: KeyholdService["startRead"] = (query, options, receiver) => {
-    const given = options.minRevision === null ? { ...options, ...this.#given } : options;
-    if (this.#faults.length > 0) this.#deliverFault(receiver);
-    else this.#service.startRead(query, given, receiver);
-  };
-
-  #deliverFault(receiver: Receiver<never>): void {
-    this.#fault()?.then(
-      (result) => receiver.receive(result),
-      (error) => receiver.fail(error),
-    );
-  }
 
   check: KeyholdService["check"] = (command, options) =>
     this.#fault() ?? this.#service.check(command, options);

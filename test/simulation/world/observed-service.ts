@@ -2,7 +2,7 @@
  * Wraps the service for a simulated process's API. Whenever the service settles a promise or calls
  * back, the API's streams may have work to do, which must finish before the next simulated event.
  */
-import type { KeyholdService, Receiver } from "../../../src/core/service/service.ts";
+import type { KeyholdService } from "../../../src/core/service/service.ts";
 
 /** Returns `service`, changed to call `touched` before each result reaches the API. */
 export function observedService(service: KeyholdService, touched: () => void): KeyholdService {
@@ -10,19 +10,7 @@ export function observedService(service: KeyholdService, touched: () => void): K
     answer.then(touched, touched);
     return answer;
   };
-  const observer = <Value>(receiver: Receiver<Value>): Receiver<Value> => ({
-    receive(result) {
-      touched();
-      receiver.receive(result);
-    },
-    fail(error) {
-      touched();
-      receiver.fail(error);
-    },
-  });
   return {
-    startWrite: (command, options, to) => service.startWrite(command, options, observer(to)),
-    startRead: (query, options, to) => service.startRead(query, options, observer(to)),
     execute: (command, options) => observed(service.execute(command, options)),
     noteRejected: (requestId) => service.noteRejected(requestId),
     awaitFollowed: (options) => observed(service.awaitFollowed(options)),

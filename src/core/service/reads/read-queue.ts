@@ -70,19 +70,17 @@ export class ReadQueue {
   }
 
   add(read: ReadyRead): void {
-    if (this.#isClosed || this.admit(read.priority)) return void this.#run(read);
     const task = (): void => {
       this.#queued.delete(task);
-      this.#run(read);
+      const error = this.#errorOf(read, this.#clock.monotonicMs());
+      if (error === undefined) read.run();
+      else read.reject(error);
     };
-    this.#queued.set(task, read);
-    this.#scheduler.schedule(read.priority, task);
-  }
-
-  #run(read: ReadyRead): void {
-    const error = this.#errorOf(read, this.#clock.monotonicMs());
-    if (error === undefined) read.run();
-    else read.reject(error);
+    if (this.#isClosed || this.admit(read.priority)) task();
+    else {
+      this.#queued.set(task, read);
+      this.#scheduler.schedule(read.priority, task);
+    }
   }
 
   /** Rejects the reads that have timed out or lost their client. Called once per tick. */

@@ -70,15 +70,10 @@ test("a reader's tick ends a queued read at its deadline, even if the read never
       world.nowMs += 10;
     },
   };
-  const store = { driver: { readIndex: (read) => read.settle({ kind: "ready" }) } };
+  const store = { driver: { readIndex: ({ settle }) => settle({ kind: "ready" }) } };
   const reader = new Reader({ store, state, clock, scheduler, pendingReadsMax: 10 });
   const options = { consistency: "linearizable", minRevision: null, timeoutMs: 100 };
-  const [, queued] = [1, 2].map(
-    () =>
-      new Promise((receive, fail) =>
-        reader.read({ kind: "leaseList" }, options, { receive, fail }),
-      ),
-  );
+  const [, queued] = [1, 2].map(() => reader.read({ kind: "leaseList" }, options));
   world.nowMs = 1_000;
   reader.expire(world.nowMs);
   expect(await Promise.race([queued, "waits"])).toMatchObject({ error: { kind: "overloaded" } });

@@ -252,27 +252,3 @@ function inPieces(
     socket.on("close", () => resolve(seen));
   });
 }
-
-test("a chunk that has waited alone is offered, and those that have waited together are not", () => {
-  const [turns, taken, streamed] = [[], [], []];
-  // Every slice is over when it begins.
-  let nowMs = 0;
-  const scheduler = new Scheduler({ nowMs: () => (nowMs += 10), soon: (run) => turns.push(run) });
-  const readThrottle = new ReadThrottle(limits, scheduler);
-  const socket = {
-    push: (chunk) => streamed.push(String(chunk)) > 0,
-    _read() {},
-    on() {},
-    isPaused: () => false,
-  };
-  readThrottle.attach(socket);
-  readThrottle.offerChunks(socket, (chunk) => String(chunk) !== "d" && taken.push(`${chunk}`) > 0);
-  const receive = (...texts) => {
-    const keepsReading = texts.map((text) => socket.push(Buffer.from(text)));
-    while (turns.length > 0) turns.shift()();
-    return keepsReading;
-  };
-
-  expect([receive("a"), receive("b", "c"), receive("d")]).toEqual([[true], [true, false], [true]]);
-  expect([taken, streamed, readThrottle.isIdle(socket)]).toEqual([["a"], ["b", "c", "d"], true]);
-});
