@@ -142,6 +142,17 @@ describe("values", () => {
   }
 });
 
+test("a comment or an override that cannot be encoded is invalid, and nothing is sent", async () => {
+  const { fake, client } = await connect(() => json(200, {}));
+  const results = await Promise.all([
+    client.config.put("k", new Uint8Array(1), { comment: "\ud800" }),
+    client.config.delete("k", { override: "\ud800" }),
+    client.config.rollback("k", { toRevision: 1, override: "\ud800" }),
+  ]);
+  expect(results.map(({ error }) => error?.code)).toEqual(Array(3).fill("invalid_request"));
+  expect(fake.received.filter(({ method }) => method !== "GET")).toEqual([]);
+});
+
 test("add sends the amount and its limits, and returns the sum", async () => {
   const { fake, client } = await connect(() =>
     json(200, {
