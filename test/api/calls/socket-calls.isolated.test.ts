@@ -421,6 +421,24 @@ describe("with authentication", () => {
     ]);
   });
 
+  test("messages take effect in order, however long the check of a token takes", async () => {
+    const { on, admin } = await start();
+    const client = await CallClient.open(on, { auth: { token: admin } });
+    await client.allowWrites(on, { authorization: `Bearer ${admin}` });
+    const slowCheck = Promise.withResolvers();
+    const { identify } = on.service;
+    using _check = vi
+      .spyOn(on.service, "identify")
+      .mockImplementationOnce((...given) => slowCheck.promise.then(() => identify(...given)));
+    const messages = [{ token: admin }, { token: "wrong" }, { token: admin }, {}];
+    const answers = messages.map((message, i) => client.call(put("ordered", i), {}, message));
+    // A ping is answered after the earlier messages have been read.
+    await client.socket.emitWithAck("ping", {});
+    slowCheck.resolve();
+    const written = (await Promise.all(answers)).map(({ body }) => body.version ?? body.code);
+    expect(written).toEqual([1, "unauthenticated", 2, 3]);
+  });
+
   test("a rotated token keeps the connection and its notices after the first is revoked", async () => {
     const { on, admin, client, principal, revoke } = await start({
       watch: { unauthenticatedMsMax: 1_500, progressIntervalMs: 50 },
