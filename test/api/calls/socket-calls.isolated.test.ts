@@ -421,10 +421,11 @@ describe("with authentication", () => {
     ]);
   });
 
-  test("messages take effect in order, however long the check of a token takes", async () => {
+  test("writes take effect in order however long a token's check takes, and renewals and reads pass", async () => {
     const { on, admin } = await start();
     const client = await CallClient.open(on, { auth: { token: admin } });
     await client.allowWrites(on, { authorization: `Bearer ${admin}` });
+    const held = await client.call(acquire("ordered"));
     const slowCheck = Promise.withResolvers();
     const { identify } = on.service;
     using _check = vi
@@ -432,8 +433,10 @@ describe("with authentication", () => {
       .mockImplementationOnce((...given) => slowCheck.promise.then(() => identify(...given)));
     const messages = [{ token: admin }, { token: "wrong" }, { token: admin }, {}];
     const answers = messages.map((message, i) => client.call(put("ordered", i), {}, message));
-    // A ping is answered after the earlier messages have been read.
-    await client.socket.emitWithAck("ping", {});
+    for (const message of [{}, { token: admin }]) {
+      const passed = await client.all(callsOf(renew(held), get("ordered")), message);
+      expect(outcomes(passed)).toEqual([200, "key_not_found"]);
+    }
     slowCheck.resolve();
     const written = (await Promise.all(answers)).map(({ body }) => body.version ?? body.code);
     expect(written).toEqual([1, "unauthenticated", 2, 3]);
