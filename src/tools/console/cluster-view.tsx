@@ -6,7 +6,8 @@ import { Doctor } from "./admin/doctor.tsx";
 import { Members } from "./admin/members.tsx";
 import { base, followRates, history, nodes, nodesStaleSinceMs } from "./cluster.ts";
 import { Loading } from "./design/labels.tsx";
-import { healthOf, isUnreachable, leaderOf, type NodeView, unknownHealth } from "./health.ts";
+import { isUnreachable, leaderOf, type NodeView, unknownHealth } from "./health.ts";
+import { healthOf } from "./health-advice.ts";
 import { EquivalentCommands } from "./parts.tsx";
 import { token } from "./session.ts";
 import { Sparkline } from "./sparkline.tsx";
@@ -19,7 +20,8 @@ export function ClusterView() {
   const rates = history.value;
   const statuses = nodes.value.flatMap(({ status }) => status ?? []);
   const limits = new Map(nodes.value.map(({ apiUrl, limit }) => [apiUrl, limit]));
-  const view = statuses[0] && viewFrom(statuses[0], statuses, undefined, limits);
+  const confirmedId = nodes.value.find(({ isConfirmed }) => isConfirmed)?.id ?? null;
+  const view = statuses[0] && viewFrom(statuses[0], statuses, { limits, confirmedId });
   useEffect(followRates, []);
   if (nodes.value.length === 0) return <Loading />;
   return (

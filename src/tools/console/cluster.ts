@@ -3,8 +3,9 @@ import { signal } from "@preact/signals";
 import { type ClusterNodes, createClient } from "../../../openapi/client/index.ts";
 import { jsonAsWritten } from "../../core/base/exact-json.ts";
 import { limitIn, limitText } from "../../core/base/reached-limit.ts";
+import { confirmedLeader } from "../shared/doctor/leader.ts";
 import { foreground } from "./foreground.ts";
-import type { NodeView } from "./health.ts";
+import { isUnreachable, type NodeView } from "./health.ts";
 import { type Rates, ratesBetween, type Sample, sampleOf } from "./rates.ts";
 import { sendWrite } from "./repetitions.ts";
 import { authorization, needsSignIn, token } from "./session.ts";
@@ -84,10 +85,12 @@ let nodesReadAtMs: number | undefined;
 
 export async function refreshNodes(): Promise<void> {
   const found = await readJson<ClusterNodes>("/v1/cluster/nodes");
+  const statuses = found?.nodes.flatMap(({ status }) => status ?? []) ?? [];
+  const confirmedId = found?.nodes.some(isUnreachable) && (await confirmedLeader(client, statuses));
   nodesStaleSinceMs.value = found === undefined ? nodesReadAtMs : undefined;
   if (found === undefined) return;
   nodesReadAtMs = Date.now();
-  nodes.value = found.nodes;
+  nodes.value = found.nodes.map((node) => ({ ...node, isConfirmed: node.id === confirmedId }));
 }
 
 /** Reads JSON with one attempt, and notes in `isReached` whether the node responded. */

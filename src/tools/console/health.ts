@@ -1,10 +1,13 @@
-// Summarizes a cluster: how many failures it tolerates, and what to do.
+// Summarizes a cluster's health in a headline, which every view shows.
 import type { ClusterNodes } from "../../../openapi/client/index.ts";
-import { limitText } from "../../core/base/reached-limit.ts";
-import { followedAmong, isReady, notReadyAmong, notReadyText } from "../shared/doctor/readiness.ts";
+import { namedLeader } from "../shared/doctor/leader.ts";
+import { isReady } from "../shared/doctor/readiness.ts";
 
 /** A member and its own status, which is null if it does not respond or is at a limit. */
-export type NodeView = ClusterNodes["nodes"][number];
+export type NodeView = ClusterNodes["nodes"][number] & {
+  /** Whether the member is the leader, and has proved that it has a quorum. */
+  readonly isConfirmed?: boolean;
+};
 
 export type Health = {
   readonly tone: "good" | "warn" | "bad";
@@ -16,17 +19,12 @@ export function isUnreachable({ status, limit }: NodeView): boolean {
   return status === null && limit === undefined;
 }
 
-/** The node that claims leadership in the highest term, or else the one at a limit that has followers. */
+/** The leader of the latest term, if there is evidence that it still runs as one. */
 export function leaderOf(nodes: readonly NodeView[]): NodeView | undefined {
-  const leaders = nodes.filter(({ status }) => status?.role === "leader");
-  if (leaders.length === 0)
-    return followedAmong(
-      nodes.filter(({ limit }) => limit),
-      nodes.flatMap(({ status }) => status ?? []),
-    );
-  return leaders.reduce<NodeView | undefined>(
-    (best, node) => ((node.status?.term ?? 0) > (best?.status?.term ?? -1) ? node : best),
-    undefined,
+  const namedId = namedLeader(nodes.flatMap(({ status }) => status ?? []));
+  return nodes.find(
+    ({ id, status, limit, isConfirmed }) =>
+      id === namedId && (status?.role === "leader" || limit || isConfirmed),
   );
 }
 
@@ -37,17 +35,8 @@ export const unknownHealth: Health = {
   advice: "The node that served this page does not report it. Open the console on another node.",
 };
 
-export function healthOf(nodes: readonly NodeView[]): Health {
-  const health = quorumHealthOf(nodes);
-  const limits = nodes.flatMap(({ id, limit }) => (limit ? `${limitText(id, limit)}.` : []));
-  if (limits.length === 0) return health;
-  const advice = [...limits, health.advice].join(" ");
-  return health.tone === "good"
-    ? { tone: "warn", headline: "Not every node accepts requests", advice }
-    : { ...health, advice };
-}
-
-function quorumHealthOf(nodes: readonly NodeView[]): Health {
+/** Sorts the voters by what is known about them. */
+export function votersOf(nodes: readonly NodeView[]) {
   const voters = nodes.filter(({ kind }) => kind === "voter");
   const leader = leaderOf(nodes);
   const partitioned =
@@ -59,60 +48,29 @@ function quorumHealthOf(nodes: readonly NodeView[]): Health {
   const lags = ({ id }: NodeView) =>
     leader?.status?.members.some((member) => member.id === id && member.lagging) === true;
   const available = running.filter((node) => !lags(node));
-  const missing = listed(voters.filter((node) => !available.includes(node)).map(({ id }) => id));
-  const down = listed(voters.filter((node) => !running.includes(node)).map(({ id }) => id));
-  const slow = listed(running.filter(lags).map(({ id }) => id));
-  const start = [
-    ...(slow === "" ? [] : [`Check the disk and the network of ${slow}`]),
-    ...(down === "" ? [] : [`${partitioned.length > 0 ? "Start or reconnect" : "Start"} ${down}`]),
-  ].join(". ");
+  // The leader notices a dead member only once it has missed an entry.
+  const unknown = voters.filter((node) => isUnreachable(node) && !lags(node));
   const spare = available.length - (Math.floor(voters.length / 2) + 1);
-  const count = `${available.length} of ${voters.length} voters ${available.length === 1 ? "is" : "are"} available`;
-  if (spare < 0) {
-    return {
-      tone: "bad",
-      headline: "No quorum",
-      advice: `${count}, so the cluster cannot accept writes. ${start}.`,
-    };
-  }
-  if (leader === undefined)
-    return { tone: "warn", headline: "Leader election in progress", advice: `${count}.` };
-  const statuses = nodes.flatMap(({ status }) => status ?? []);
-  const reasons = notReadyAmong(statuses)
-    .map((one) => `${notReadyText(one)}.`)
-    .join(" ");
-  if (!statuses.some(isReady))
-    return { tone: "bad", headline: "No node is ready", advice: reasons };
-  const leads = `${leader.id} is the leader${leader.status ? ` in term ${leader.status.term}` : ""}.`;
-  if (voters.length === 1) {
-    return {
-      tone: "good",
-      headline: "The only node is available",
-      advice: `${leads} Use three nodes to tolerate a failure.`,
-    };
-  }
-  if (spare === 0) {
-    const help =
-      missing === "" ? "Add a third voter to tolerate a failure." : `${start}, or replace it.`;
-    return {
-      tone: "warn",
-      headline: "One more failure loses the quorum",
-      advice: `${count}. ${leads} ${help}`,
-    };
-  }
-  const tolerates =
-    spare === 1 ? "The cluster tolerates one failure." : `The cluster tolerates ${spare} failures.`;
-  if (missing !== "")
-    return { tone: "warn", headline: `${count}`, advice: `${tolerates} ${leads} ${start}.` };
-  if (reasons !== "")
-    return { tone: "warn", headline: "Not every node is ready", advice: `${reasons} ${leads}` };
-  return {
-    tone: "good",
-    headline: `All ${voters.length} voters are available`,
-    advice: `${tolerates} ${leads}`,
-  };
+  const count = `${available.length} of ${voters.length} voters ${available.length === 1 ? "is" : "are"} ${unknown.length > 0 ? "reachable" : "available"}`;
+  return { voters, leader, partitioned, running, available, unknown, spare, count };
 }
 
-function listed(names: readonly string[]): string {
-  return names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+export function summaryOf(nodes: readonly NodeView[]) {
+  const { voters, leader, available, unknown, spare, count } = votersOf(nodes);
+  const statuses = nodes.flatMap(({ status }) => status ?? []);
+  const summary = <Kind extends string>(kind: Kind, tone: Health["tone"], headline: string) =>
+    tone === "good" && nodes.some(({ limit }) => limit)
+      ? { kind, tone: "warn" as const, headline: "Not every node accepts requests" }
+      : { kind, tone, headline };
+
+  if (spare + (leader?.isConfirmed ? unknown.length : 0) < 0)
+    return summary("noQuorum", "bad", "No quorum");
+  if (leader === undefined) return summary("election", "warn", "Leader election in progress");
+  if (!statuses.some(isReady)) return summary("noneReady", "bad", "No node is ready");
+  if (unknown.length > 0) return summary("unreachable", "warn", count);
+  if (voters.length === 1) return summary("single", "good", "The only node is available");
+  if (spare === 0) return summary("noSpare", "warn", "One more failure loses the quorum");
+  if (available.length < voters.length) return summary("missing", "warn", count);
+  if (!statuses.every(isReady)) return summary("notReady", "warn", "Not every node is ready");
+  return summary("healthy", "good", `All ${voters.length} voters are available`);
 }

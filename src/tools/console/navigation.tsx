@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { client, isReached, nodes, nodesStaleSinceMs } from "./cluster.ts";
 import { Badge } from "./design/labels.tsx";
 import { granted, isIdentified, mayRead, self, viewDenial } from "./design/permitted.tsx";
-import { healthOf, unknownHealth } from "./health.ts";
+import { summaryOf, unknownHealth } from "./health.ts";
 import { changeRequestsToReview } from "./home/attention.ts";
 import { currentUrl, linkTo, type ViewName, views } from "./routing.ts";
 import { token } from "./session.ts";
@@ -184,7 +184,7 @@ function Caller() {
 function ClusterState() {
   if (nodes.value.length === 0 || !mayRead("cluster")) return null;
   const { tone, headline } =
-    nodesStaleSinceMs.value === undefined ? healthOf(nodes.value) : unknownHealth;
+    nodesStaleSinceMs.value === undefined ? summaryOf(nodes.value) : unknownHealth;
   return (
     <a class={`state ${isReached.value ? tone : "bad"}`} href={linkTo("cluster")}>
       {isReached.value ? headline : "This node is unreachable"}

@@ -30,7 +30,9 @@ export async function readFindings(
       },
     ];
   };
-  const ready = members.filter(({ own, behind }) => own && isReady(own) && behind === undefined);
+  const ready = members.filter(
+    ({ own, isProxied, behind }) => own && !isProxied && isReady(own) && behind === undefined,
+  );
   return (await Promise.all(ready.map(check))).flat();
 }
 

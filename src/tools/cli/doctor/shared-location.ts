@@ -20,7 +20,9 @@ export async function sharedLocationFindings(
     return (await Promise.all(responses)).flat();
   };
   const newestAtMs = ({ status }: Seen) => status.lastSuccessAtMs ?? 0;
-  const all = await query(members.filter(({ kind, own }) => kind !== "learner" && own));
+  const all = await query(
+    members.filter(({ kind, own, isProxied }) => kind !== "learner" && own && !isProxied),
+  );
   const [best] = all.toSorted((a, b) => newestAtMs(b) - newestAtMs(a));
   if (best === undefined) return [];
 

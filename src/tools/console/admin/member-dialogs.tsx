@@ -1,6 +1,12 @@
 // The dialogs that change the cluster's members. They are loaded on demand.
 import { useState } from "preact/hooks";
-import { type ClusterView, failuresLeft, isUp, type MemberView } from "../../shared/doctor/view.ts";
+import {
+  type ClusterView,
+  failuresLeft,
+  isUnknown,
+  isUp,
+  type MemberView,
+} from "../../shared/doctor/view.ts";
 import { client } from "../cluster.ts";
 import { counted } from "../words.ts";
 import { ActionDialog, Select, TextField } from "./forms.tsx";
@@ -193,10 +199,13 @@ function Consequence({
     voters: voters.length,
     votersUp: voters.filter(isUp).length,
   });
+  const unknown = voters.filter(isUnknown).map(({ id }) => id);
   const tolerance =
-    left < 0
-      ? "too few of them are reachable for a quorum"
-      : `tolerates ${left === 0 ? "no failure" : counted(left, "failure")}`;
+    unknown.length > 0
+      ? `its quorum and fault tolerance depend on the unreachable ${unknown.join(", ")}`
+      : left < 0
+        ? "too few of them are reachable for a quorum"
+        : `tolerates ${left === 0 ? "no failure" : counted(left, "failure")}`;
   return (
     <p class={left > 0 ? "" : "violation warn"}>
       The cluster then has {counted(voters.length, "voter")} and {tolerance}.

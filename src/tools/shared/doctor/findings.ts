@@ -59,7 +59,7 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
   const isOnlyUnready = leaderId !== null && left >= 0 && !canServe(view);
   const repair =
     unreachable.length > 0
-      ? "start the unreachable nodes"
+      ? "check whether the unreachable nodes are running"
       : left === 0 && voters === 2 && leaderId !== null
         ? "add a third voter"
         : "check the peer network and the nodes' logs";
@@ -88,8 +88,9 @@ export function findingsOf(view: ClusterView, endpoints: readonly string[]): rea
       .map(({ id, apiUrl }) => ({
         level: "warning" as const,
         what: `${id} is unreachable at ${apiUrl}`,
-        help: `start the node${requires.length === 0 ? "" : `, which needs ${requires.join(" and ")}`}; if its data directory is lost, ${ifLost}`,
+        help: `if the node is running, check the route to that URL; otherwise start the node${requires.length === 0 ? "" : `, which needs ${requires.join(" and ")}`}; if its data directory is lost, ${ifLost}`,
       })),
+    ...proxyFindings(view),
     ...members.flatMap(({ id, waiting }) =>
       waiting === undefined ? [] : [waitingFinding(id, waiting)],
     ),
@@ -180,6 +181,16 @@ function readinessFindings({ members }: ClusterView): readonly Finding[] {
       what: notReadyText(one),
       help: "if this lasts, see docs/operations/troubleshooting.md#a-node-is-not-ready",
     }));
+}
+
+export function proxyFindings({ members }: ClusterView): readonly Finding[] {
+  return members.flatMap(({ id, apiUrl, isProxied, limit }) =>
+    warnIf(
+      isProxied === true && limit === undefined,
+      `${id} is running, but is unreachable at ${apiUrl}`,
+      "expected behind a proxy or a published port; to check its reads and backups, run this where that URL is reachable",
+    ),
+  );
 }
 
 export function limitFindings({ members }: ClusterView): readonly Finding[] {

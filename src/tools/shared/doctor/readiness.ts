@@ -29,14 +29,3 @@ export function isBehind(status: ClusterStatus): boolean {
 export function notReadyText({ node, reason, detail }: NotReady): string {
   return `${node} is not ready (${reason}): ${detail}`;
 }
-
-/** A leader that is at a limit is known only from its followers. The latest term counts. */
-export function followedAmong<Member extends { readonly id: string }>(
-  atLimit: readonly Member[],
-  statuses: readonly { readonly term: number; readonly leaderId: string | null }[],
-): Member | undefined {
-  const [latest] = statuses
-    .filter(({ leaderId }) => leaderId !== null)
-    .sort((a, b) => b.term - a.term);
-  return atLimit.find(({ id }) => id === latest?.leaderId);
-}

@@ -7,7 +7,8 @@ import type {
 import { assert } from "../../../core/base/assert.ts";
 import { type Protection, protectionsIn } from "../../../core/base/protections.ts";
 import { limitIn, type ReachedLimit } from "../../../core/base/reached-limit.ts";
-import { followedAmong, isBehind, isReady, type NotReady, notReadyAmong } from "./readiness.ts";
+import { confirmedLeader, namedLeader } from "./leader.ts";
+import { isBehind, isReady, type NotReady, notReadyAmong } from "./readiness.ts";
 import {
   limitTextsOf,
   memberMsMax,
@@ -20,6 +21,8 @@ import {
 /** `own` is the member's own status, or undefined if it did not show it. */
 export type MemberView = ClusterStatus["members"][number] & {
   readonly own: ClusterStatus | undefined;
+  /** Whether the member showed its status only at an endpoint, and not at its API URL. */
+  readonly isProxied?: boolean;
   /**
    * What the member is waiting for, if it is running but has not formed or joined the cluster yet.
    */
@@ -35,7 +38,10 @@ export type ClusterView = {
   readonly reported: ClusterStatus;
   readonly members: readonly MemberView[];
   readonly leaderId: string | null;
-  /** The number of voters that responded and are not behind. */
+  /**
+   * At least this many voters are up: those that responded and are not behind, or the quorum that
+   * the leader has confirmed.
+   */
   readonly votersUp: number;
   readonly voters: number;
   /** It includes the nodes at the endpoints that are no members yet. */
@@ -78,15 +84,23 @@ export async function viewIn(
     store.best.members.filter(({ apiUrl }) => apiUrl === url).map(({ id }) => id);
   // Another member may have taken the address of a dead one.
   const own = store.nodes.filter(({ url, status }) => idsAt(url).includes(status.nodeId));
-  const view = viewFrom(
-    store.best,
-    own.map(({ status }) => status),
-    new Map(waiting.flatMap(({ url, cause }) => idsAt(url).map((id) => [id, cause]))),
+  const isProxied = (id: string) => !own.some(({ status }) => status.nodeId === id);
+  const proxied = store.nodes.filter(({ status }) => isProxied(status.nodeId));
+  const statuses = [...own, ...proxied].map(({ status }) => status);
+  const evidence = {
+    waiting: new Map(waiting.flatMap(({ url, cause }) => idsAt(url).map((id) => [id, cause]))),
     // An address that several members share says nothing about any one of them.
-    new Map(
+    limits: new Map(
       failed.filter(({ url }) => idsAt(url).length === 1).map((node) => [node.url, limitIn(node)]),
     ),
-  );
+  };
+  let view = viewFrom(store.best, statuses, evidence);
+  if (!canServe(view) && !view.members.every(responds)) {
+    const confirmedId = await confirmedLeader(client, statuses);
+    view = viewFrom(store.best, statuses, { ...evidence, confirmedId });
+  }
+
+  // A load balancer's URL may lead to another node with each request.
   const source =
     view.leaderId === null ? own[0] : own.find(({ status }) => status.nodeId === view.leaderId);
   // The node may wait a second for its destination.
@@ -94,6 +108,9 @@ export async function viewIn(
     source && (await client.cluster.backups({ endpoint: source.url, timeoutMs: 2 * memberMsMax }));
   return {
     ...view,
+    members: view.members.map((one) =>
+      one.own && isProxied(one.id) ? { ...one, isProxied: true } : one,
+    ),
     notReady: notReadyAmong(
       store.nodes.map(({ status }) => status),
       waiting,
@@ -104,22 +121,33 @@ export async function viewIn(
   };
 }
 
+/** What is known besides the members' statuses. */
+type Evidence = {
+  /** By member id. */
+  readonly waiting?: ReadonlyMap<string, string | undefined>;
+  /** By API URL. */
+  readonly limits?: ReadonlyMap<string, ReachedLimit | undefined>;
+  /** The result of `confirmedLeader`. */
+  readonly confirmedId?: string | null;
+};
+
 /**
  * Combines the statuses of the members that responded. `fallback` lists the members if none of them
- * is the leader. `waiting` is by member id, and `limits` by API URL.
+ * is the leader.
  */
 export function viewFrom(
   fallback: ClusterStatus,
   statuses: readonly ClusterStatus[],
-  waiting?: ReadonlyMap<string, string | undefined>,
-  limits?: ReadonlyMap<string, ReachedLimit | undefined>,
+  { waiting, limits, confirmedId }: Evidence = {},
 ): ClusterView {
-  const [leader] = statuses
-    .filter(({ role }) => role === "leader")
-    .toSorted((a, b) => b.term - a.term);
+  const namedId = namedLeader(statuses);
+  const leader = statuses.find(({ nodeId, role }) => nodeId === namedId && role === "leader");
   const reported = leader ?? fallback;
-  const atLimit = reported.members.filter(({ apiUrl }) => limits?.get(apiUrl) !== undefined);
-  const leaderId = leader?.nodeId ?? followedAmong(atLimit, statuses)?.id ?? null;
+  const isConfirmed = namedId !== null && namedId === confirmedId;
+  const isAtLimit = reported.members.some(
+    ({ id, apiUrl }) => id === namedId && limits?.get(apiUrl),
+  );
+  const leaderId = leader !== undefined || isAtLimit || isConfirmed ? namedId : null;
   const members = reported.members.map((member) => {
     const own = statuses.find(({ nodeId }) => nodeId === member.id);
     const limit = limits?.get(member.apiUrl);
@@ -135,13 +163,16 @@ export function viewFrom(
     };
   });
   const voters = members.filter(({ kind }) => kind !== "learner");
+  const up = voters.filter(isUp).length;
+  // A voter that lags can confirm a read, but a write cannot rely on it.
+  const upMax = up + voters.filter(isUnknown).length;
   return {
     reported,
     members,
     leaderId,
     notReady: notReadyAmong(statuses),
     voters: voters.length,
-    votersUp: voters.filter(isUp).length,
+    votersUp: isConfirmed ? Math.max(up, Math.min(upMax, quorumOf(voters.length))) : up,
   };
 }
 
@@ -152,6 +183,18 @@ export function responds({ own, limit }: MemberView): boolean {
 /** Whether the member responds, and is not known to be behind. */
 export function isUp(member: MemberView): boolean {
   return responds(member) && member.behind === undefined;
+}
+
+/**
+ * Whether the member may be up although it does not respond. The leader notices a dead member only
+ * once it has missed an entry.
+ */
+export function isUnknown(member: MemberView): boolean {
+  return !responds(member) && member.waiting === undefined && member.lagging !== true;
+}
+
+function quorumOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
 }
 
 /**
@@ -189,12 +232,12 @@ export function requirementsOf({ reported, members }: ClusterView): readonly Pro
   return protectionsIn(statuses.flatMap(({ clusterRequires }) => clusterRequires));
 }
 
-/** How many more voters can fail before the quorum is lost. Negative if it is lost already. */
+/** How many more voters can certainly fail. Negative if there is no evidence of a quorum. */
 export function failuresLeft({
   voters,
   votersUp,
 }: Pick<ClusterView, "voters" | "votersUp">): number {
-  return votersUp - (Math.floor(voters / 2) + 1);
+  return votersUp - quorumOf(voters);
 }
 
 /** A leader and a quorum are not enough: a replaced store has both, and rejects every write. */
@@ -205,18 +248,21 @@ export function canServe(view: ClusterView): boolean {
 
 /** Describes the cluster's fault tolerance in one sentence. */
 export function healthOf(view: ClusterView): string {
-  const { leaderId, voters, votersUp } = view;
-  const behind = view.members.filter(
-    (member) => member.kind !== "learner" && member.behind !== undefined,
-  );
+  const { leaderId, votersUp } = view;
+  const voters = view.members.filter(({ kind }) => kind !== "learner");
+  const reachable = voters.filter(isUp).length;
+  const behind = voters.filter((member) => member.behind !== undefined);
   const except = behind.map((member) => `${member.id} ${member.behind}`).join(", ");
-  const up = `${votersUp} of ${voters} voters are reachable${except === "" ? "" : ` and current (${except})`}`;
+  const up = `${reachable} of ${voters.length} voters are reachable${except === "" ? "" : ` and current (${except})`}`;
   const left = failuresLeft(view);
   if (left < 0) return `${up}: there is no quorum, so writes fail`;
   if (leaderId === null && view.members.some(({ limit }) => limit !== undefined))
     return `${up}, but those that show their status know no leader`;
   if (leaderId === null) return `${up}, but no leader is elected yet`;
   if (!canServe(view)) return `${up}, but no node is ready to serve clients`;
-  if (left === 0) return `${up}: one more failure will lose the quorum`;
-  return `${up}: the cluster can tolerate ${left} ${left === 1 ? "failure" : "failures"}`;
+  if (reachable < votersUp) return `${up}, but the leader ${leaderId} has a quorum, so writes work`;
+
+  const isExact = !voters.some(isUnknown);
+  if (left === 0) return `${up}: one more failure ${isExact ? "will" : "may"} lose the quorum`;
+  return `${up}: the cluster can tolerate ${isExact ? "" : "at least "}${left} ${left === 1 ? "failure" : "failures"}`;
 }

@@ -1,7 +1,8 @@
 /** The console's text and layout logic, without a browser. */
 
 import { describe, expect, test } from "vitest";
-import { healthOf, leaderOf, type NodeView } from "../../../../src/tools/console/health.ts";
+import { leaderOf, type NodeView } from "../../../../src/tools/console/health.ts";
+import { healthOf } from "../../../../src/tools/console/health-advice.ts";
 import { pretty } from "../../../../src/tools/console/json-text.ts";
 import { ratesBetween, sampleOf } from "../../../../src/tools/console/rates.ts";
 import { failedWrite } from "../../../../src/tools/console/words.ts";
@@ -9,12 +10,18 @@ import { ordinaryStatus } from "../../../kit/status.ts";
 
 describe("the health of a cluster", () => {
   const node = (id: string, role: "leader" | "follower" | "away", term = 4): NodeView => {
+    const leaderId = role === "leader" ? id : "n1";
     const status =
       role === "away"
         ? null
-        : ({ ...ordinaryStatus, role, term, quarantined: false, members: [] } as NonNullable<
-            NodeView["status"]
-          >);
+        : ({
+            ...ordinaryStatus,
+            role,
+            term,
+            leaderId,
+            quarantined: false,
+            members: [],
+          } as NonNullable<NodeView["status"]>);
     return { id, kind: "voter", apiUrl: "", status };
   };
   const cases = [
@@ -26,12 +33,12 @@ describe("the health of a cluster", () => {
     {
       roles: ["leader", "away", "follower"],
       tone: "warn",
-      says: "One more failure loses the quorum 2 of 3 voters are available. n1 is the leader in term 4. Start n2, or replace it.",
+      says: "2 of 3 voters are reachable The cluster has a quorum, but one more failure may lose it. n1 is the leader in term 4. Check why this node cannot reach n2.",
     },
     {
       roles: ["follower", "away", "away"],
       tone: "bad",
-      says: "No quorum 1 of 3 voters is available, so the cluster cannot accept writes. Start n2 and n3.",
+      says: "No quorum 1 of 3 voters is reachable, so the cluster cannot accept writes. Check why this node cannot reach n2 and n3.",
     },
     {
       roles: ["follower", "follower", "follower"],
@@ -51,7 +58,7 @@ describe("the health of a cluster", () => {
     {
       roles: ["leader", "follower", "follower", "follower", "away"],
       tone: "warn",
-      says: "4 of 5 voters are available The cluster tolerates one failure. n1 is the leader in term 4. Start n5.",
+      says: "4 of 5 voters are reachable The cluster tolerates at least 1 failure. n1 is the leader in term 4. Check why this node cannot reach n5.",
     },
   ] as const;
   for (const { roles, tone, says } of cases) {
@@ -60,6 +67,18 @@ describe("the health of a cluster", () => {
       expect([health.tone, `${health.headline} ${health.advice}`]).toEqual([tone, says]);
     });
   }
+
+  test.each([
+    ["away", "follower"],
+    ["leader", "away"],
+  ] as const)("of %s, %s, away has a quorum only if the leader has proved it", (first, second) => {
+    const healthIf = (isConfirmed: boolean) =>
+      healthOf([{ ...node("n1", first), isConfirmed }, node("n2", second), node("n3", "away")]);
+    expect([healthIf(true).headline, healthIf(false).headline]).toEqual([
+      "1 of 3 voters is reachable",
+      "No quorum",
+    ]);
+  });
 
   test("a quarantined node does not count as a voter", () => {
     const recovering = {

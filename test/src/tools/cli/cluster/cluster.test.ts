@@ -199,13 +199,19 @@ describe("cluster health", () => {
       [true, true, false],
       "n1",
       0,
-      "2 of 3 voters are reachable: one more failure will lose the quorum",
+      "2 of 3 voters are reachable: one more failure may lose the quorum",
     ],
     [
       [true, false, false],
       null,
       -1,
       "1 of 3 voters are reachable: there is no quorum, so writes fail",
+    ],
+    [
+      [true, true, true, true, false],
+      "n1",
+      1,
+      "4 of 5 voters are reachable: the cluster can tolerate at least 1 failure",
     ],
     [[true, true, true], null, 1, "3 of 3 voters are reachable, but no leader is elected yet"],
     [

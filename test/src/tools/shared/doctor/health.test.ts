@@ -1,8 +1,14 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { limitIn, limitText } from "../../../../../src/core/base/reached-limit.ts";
-import { healthOf } from "../../../../../src/tools/console/health.ts";
+import { leaderOf } from "../../../../../src/tools/console/health.ts";
+import { healthOf } from "../../../../../src/tools/console/health-advice.ts";
 import { findingsOf } from "../../../../../src/tools/shared/doctor/findings.ts";
-import { canServe, viewFrom } from "../../../../../src/tools/shared/doctor/view.ts";
+import {
+  canServe,
+  healthOf as sentenceOf,
+  viewFrom,
+  viewOf,
+} from "../../../../../src/tools/shared/doctor/view.ts";
 import { ordinaryStatus } from "../../../../kit/status.ts";
 
 const members = ["n1", "n2", "n3"].map((id) => ({
@@ -86,6 +92,56 @@ test("followers that cannot serve reads count toward the quorum while they store
   expect(viewWith({ members: reported }, behind, behind).votersUp).toBe(3);
 });
 
+describe("with one endpoint, and no API URL that is reachable", () => {
+  const leads = { nodeId: "n1", role: "leader", leaderId: "n1" };
+  const follows = { nodeId: "n2", role: "follower", leaderId: "n1" };
+  const failure = { ok: false, error: { code: "unreachable" } };
+  const read = { ok: true, value: "s1" };
+
+  /** `later` changes the node's status once the linearizable read has ended. */
+  async function viewThrough(node, readResult, later = {}) {
+    let value = { ...ordinaryStatus, storeId: "s1", term: 2, members, ...node };
+    const cluster = {
+      status: async ({ endpoint = "http://proxy" } = {}) =>
+        endpoint === "http://proxy" ? { ok: true, value } : failure,
+      storeId: async () => {
+        value = { ...value, ...later };
+        return readResult;
+      },
+    };
+    return (await viewOf({ cluster }, ["http://proxy"])).value;
+  }
+
+  test.each([leads, follows])("a read on the $role proves the quorum", async (node) => {
+    const view = await viewThrough(node, read);
+    expect([canServe(view), view.leaderId, sentenceOf(view)]).toEqual([
+      true,
+      "n1",
+      "1 of 3 voters are reachable, but the leader n1 has a quorum, so writes work",
+    ]);
+    expect(problemsOf(view)).toContain(
+      `${node.nodeId} is running, but is unreachable at http://${node.nodeId}`,
+    );
+  });
+
+  const lagging = members.map((one) => ({ ...one, lagging: one.id !== "n1" }));
+  test.each([
+    ["the leader is cut off", leads, failure, {}],
+    ["the follower's leader is gone", follows, failure, {}],
+    ["another store served the read", leads, { ok: true, value: "s2" }, {}],
+    ["another leader served the read", leads, read, { role: "follower", leaderId: "n3" }],
+    ["the other voters store no entries", { ...leads, members: lagging }, read, {}],
+  ])("the quorum is not proved if %s", async (_, node, readResult, later) => {
+    expect(canServe(await viewThrough(node, readResult, later))).toBe(false);
+  });
+});
+
+test("a leader is not believed if another node follows a later one", () => {
+  const view = viewWith({ term: 2 }, { term: 3, leaderId: "n3" }, { term: 2 });
+  const nodes = view.members.map((one) => ({ ...one, status: one.own }));
+  expect([view.leaderId, leaderOf(nodes)]).toEqual([null, undefined]);
+});
+
 test("doctor groups the members by master key, and ignores those that report none", () => {
   const [a, b] = [{ encryptionKeyId: "aa" }, { encryptionKeyId: "bb" }];
   expect(problemsOf(viewWith(a, b, a))).toEqual([
@@ -136,12 +192,8 @@ test.each([
     members,
     ...change,
   };
-  const view = viewFrom(
-    status,
-    [status],
-    undefined,
-    new Map(full.map((id) => [`http://${id}`, limit])),
-  );
+  const limits = new Map(full.map((id) => [`http://${id}`, limit]));
+  const view = viewFrom(status, [status], { limits });
   const { tone } = healthOf(view.members.map((one) => ({ ...one, status: one.own ?? null })));
   expect([view.leaderId, view.votersUp, canServe(view), tone]).toEqual(expected);
   expect(problemsOf(view)).toContain(

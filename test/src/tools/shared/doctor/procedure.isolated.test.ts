@@ -122,6 +122,7 @@ function clientOf(nodes, endpoints) {
     cluster: {
       status: async ({ endpoint } = {}) => (endpoint === undefined ? any : responseAt(endpoint)),
       backups: async () => ({ ok: false }),
+      storeId: async () => ({ ok: false }),
     },
   };
 }
@@ -444,7 +445,7 @@ test("the findings describe the store that is served, although an old node respo
   const endpoints = urls.toReversed();
   const view = await viewOf(clientOf([next(leads), next(follows), old()], endpoints), endpoints);
   expect(findingsOf(view.value, endpoints).map(({ what }) => what)).toEqual([
-    "2 of 3 voters are reachable: one more failure will lose the quorum",
+    "2 of 3 voters are reachable: one more failure may lose the quorum",
     "n3 at http://n3 belongs to another cluster: c-old with store old, not c-new with store new",
   ]);
 });
