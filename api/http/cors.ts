@@ -11,6 +11,7 @@ const exposedHeaders = [
   "WWW-Authenticate",
   "Keyhold-Consistency",
   "Keyhold-Leader",
+  "Keyhold-Members",
   "Keyhold-Position",
   "Keyhold-Request-Id",
   "Keyhold-Revision",

@@ -212,11 +212,13 @@ export function createResponder({
       const isRead = (method === "GET" || method === "HEAD") && readRevision !== undefined;
       const position =
         isRead && readRevision !== now.revision ? { ...now, revision: readRevision } : now;
-      const { leaderUrl } = position;
-      // Only authenticated callers get the leader's URL, because it may be an internal address.
+      const { leaderUrl, memberUrls } = position;
+      // Only authenticated callers get these URLs, because they may be internal addresses.
       const isAuthenticated = response.caller !== undefined && response.caller.kind !== "anonymous";
-      if (leaderUrl !== null && isAuthenticated && status < 400)
-        headers.push("Keyhold-Leader", leaderUrl);
+      if (isAuthenticated && status < 400) {
+        if (leaderUrl !== null) headers.push("Keyhold-Leader", leaderUrl);
+        if (memberUrls !== "") headers.push("Keyhold-Members", memberUrls);
+      }
       if (closing()) response.shouldKeepAlive = false;
       response.writeHead(
         status,

@@ -42,6 +42,7 @@ import {
   type NamedAddress,
   requiredProtections,
 } from "./cluster/instances.ts";
+import { memberUrlsOf } from "./cluster/member-urls.ts";
 import { ReadProbe } from "./cluster/read-probe.ts";
 import { oldMembersAdvice } from "./cluster/readiness.ts";
 import { SelfPublication } from "./cluster/self-publication.ts";
@@ -531,7 +532,9 @@ export class KeyholdNode implements KeyholdService {
     const { id: nodeId, currentTerm: term, role, leaderId, membership } = this.#driver.raft.status;
     const leader =
       role === "leader" || leaderId === null ? undefined : own(membership.addresses, leaderId);
-    return { nodeId, revision, term, storeId, appliedIndex, leaderUrl: leader?.apiUrl || null };
+    const leaderUrl = leader?.apiUrl || null;
+    const memberUrls = memberUrlsOf(membership);
+    return { nodeId, revision, term, storeId, appliedIndex, leaderUrl, memberUrls };
   }
 
   stalenessMs(): number | null {

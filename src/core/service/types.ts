@@ -182,6 +182,8 @@ export type Position = {
   readonly appliedIndex: LogIndex;
   /** The leader's API URL, or null if this node is the leader or knows none. */
   readonly leaderUrl: string | null;
+  /** The members' API URLs, voters first, separated by spaces. A very long list is cut short. */
+  readonly memberUrls: string;
 };
 
 /** One node's view of itself and of the cluster. */

@@ -74,11 +74,15 @@ test("a wrong password at /v3 is logged, and a large one is not read", async () 
   });
 });
 
-test("only authenticated callers get the leader's address", async () => {
-  const position = { ...api.on.service.position(), leaderUrl: "http://10.0.0.7:7001" };
+test("only authenticated callers get the addresses of the leader and the members", async () => {
+  const urls = { leaderUrl: "http://10.0.0.7:7001", memberUrls: "http://10.0.0.7:7001 http://b" };
+  const position = { ...api.on.service.position(), ...urls };
   vi.spyOn(api.on.service, "position").mockReturnValue(position);
   for (const path of ["/livez", "/readyz", "/version"])
-    expect((await fetch(api.on.url + path)).headers.get("keyhold-leader"), path).toBe(null);
+    expect([...(await fetch(api.on.url + path)).headers].join(), path).not.toContain("10.0.0.7");
   const self = await sendAs(api.on, api.admin, { method: "GET", path: "/v1/identity/self" });
-  expect(self.headers["keyhold-leader"]).toBe("http://10.0.0.7:7001");
+  expect(self.headers).toMatchObject({
+    "keyhold-leader": urls.leaderUrl,
+    "keyhold-members": urls.memberUrls,
+  });
 });
