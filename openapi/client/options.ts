@@ -29,13 +29,18 @@ export type ClientOptions = {
    */
   readonly preferredEndpoint?: string | undefined;
   /**
+   * Whether to use the cluster's other members when none of `endpoints` serves. A client does so only
+   * if one of `endpoints` is a member's own API URL, and not that of a proxy. Default: true.
+   */
+  readonly followMembers?: boolean | undefined;
+  /**
    * The deadline of a call, including all retries, in milliseconds from 1 to 86,400,000. Default:
    * 10,000, which outlasts a leader election.
    */
   readonly requestTimeoutMs?: number;
   /**
    * The timeout of one attempt, after which the client tries the next node, in milliseconds from 1
-   * to 86,400,000. Default: 3,000.
+   * to 86,400,000. The client waits longer on a WebSocket to a node that is only slow. Default: 3,000.
    */
   readonly attemptTimeoutMs?: number;
   readonly retry?: Partial<RetryOptions>;
@@ -149,6 +154,7 @@ export type PartsOptions = {
 export type Settings = {
   readonly endpoints: readonly string[];
   readonly preferredEndpoint: string | undefined;
+  readonly followMembers: boolean;
   readonly requestTimeoutMs: number;
   readonly attemptTimeoutMs: number;
   readonly retry: RetryOptions;
@@ -229,6 +235,7 @@ export function toSettings(options: ClientOptions): Settings {
   return {
     endpoints,
     preferredEndpoint: preferredAmong(endpoints, options.preferredEndpoint),
+    followMembers: options.followMembers ?? true,
     requestTimeoutMs: checkedOption("requestTimeoutMs", options.requestTimeoutMs ?? 10_000, time),
     attemptTimeoutMs: checkedOption("attemptTimeoutMs", options.attemptTimeoutMs ?? 3_000, time),
     retry: {

@@ -8,13 +8,12 @@ import type { SdkProcess } from "./clients/sdk-process.ts";
 import { type SdkWorld, scriptedWithSdk } from "./scripted-sdk.ts";
 
 /**
- * The fleet stands for 1,000 applications with 200 requests a second, on nodes with half a core
- * each. It is smaller, and the nodes are slower by the same factor.
+ * The fleet stands for 1,000 applications with 200 requests a second, on nodes that each have
+ * a part of a core. It is smaller, and the nodes are slower by the same factor.
  */
 const applications = 50;
 const scale = 1000 / applications;
 const usualPerSecond = 200 / scale;
-const costFactor = 2 * scale;
 
 const ttlMs = 15_000;
 /** A period is normal if 90% of its requests succeed promptly, and every config stays live. */
@@ -49,6 +48,8 @@ const faults = {
     await pass(4000);
   },
   "a leader kill": async ({ cluster }) => cluster.leader().crash({ downMs: null }),
+  "a silent leader": async ({ cluster }) =>
+    cluster.leader().pause({ durationMs: 60_000, keepsInbound: true }),
   "a tenfold surge": async ({ pass }, fleet) => {
     fleet.requestsPerSecond = 10 * usualPerSecond;
     await pass(15_000);
@@ -64,14 +65,19 @@ export function exceededBounds(outcome: Outcome): string[] {
     .map(([name, bound]) => `${name} is ${outcome[name]}, above ${bound}`);
 }
 
-export async function runOverload(fault: OverloadFault, seed: number): Promise<Outcome> {
+/** Each node has the `slowness`-th part of a core. */
+export async function runOverload(
+  fault: OverloadFault,
+  seed: number,
+  slowness = 2,
+): Promise<Outcome> {
   const world = await scriptedWithSdk(3, { seed });
   const { scheduler, nodes } = world.cluster;
   const fleet = new Fleet(world);
   await fleet.start();
   // The nodes become slow once every client has made a request, and so has its usual connections.
   await world.pass(periodMs);
-  for (const node of nodes) node.process.api.work.costFactor = costFactor;
+  for (const node of nodes) node.process.api.work.costFactor = slowness * scale;
   await world.pass(periodMs + promptMs);
   if (!fleet.wasNormal(scheduler.nowMs - periodMs - promptMs))
     throw new Error("the cluster does not carry the usual load before the fault");

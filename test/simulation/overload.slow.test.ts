@@ -6,7 +6,7 @@ import { scriptedWithSdk } from "./scripted-sdk.ts";
 
 const faults = sized<OverloadFault[]>(
   ["a leader kill"],
-  ["no fault", "a pause of all nodes", "a leader kill", "a tenfold surge"],
+  ["no fault", "a pause of all nodes", "a leader kill", "a silent leader", "a tenfold surge"],
 );
 
 test.each(faults)(
@@ -15,6 +15,11 @@ test.each(faults)(
     expect(exceededBounds(await runOverload(fault, seed))).toEqual([]);
   },
 );
+
+// The usual load takes half of the CPU time, so clients that add to a backlog keep it from draining.
+test("a fleet on slow nodes recovers from a pause of all of them", async () => {
+  expect(exceededBounds(await runOverload("a pause of all nodes", seed, 5))).toEqual([]);
+});
 
 // This seed spreads the fleet unevenly.
 test.each(sized([], [13]))(

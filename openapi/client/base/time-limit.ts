@@ -14,6 +14,7 @@ export function setTimeLimit(
   limitMs: number,
   onTimeout: () => void,
   deadlineMs = Number.POSITIVE_INFINITY,
+  onHalfway?: () => void,
 ): () => void {
   let cancel: () => void;
   const wait = (halves: number): void => {
@@ -22,6 +23,7 @@ export function setTimeLimit(
       halves === 0 || leftMs <= 0
         ? clock.setTimer(0, onTimeout)
         : clock.setTimer(Math.min(limitMs / 2, leftMs), () => wait(halves - 1));
+    if (halves === 1 && leftMs > 0) onHalfway?.();
   };
   wait(2);
   return () => cancel();

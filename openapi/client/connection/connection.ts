@@ -9,12 +9,14 @@ import { probeHome } from "./home-probe.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { Idleness } from "./idleness.ts";
 import { Link } from "./link.ts";
+import type { Members } from "./members.ts";
 import type { RenewedLeases } from "./renewed-leases.ts";
 import { openWatchSocket, type WatchSocket, type WatchSocketOptions } from "./socket.ts";
 
 type Parts = {
   readonly settings: Settings;
   readonly seen: SeenPosition;
+  readonly members: Members;
   readonly leases: RenewedLeases;
   readonly stopped: AbortSignal;
   /** Whether a long poll is in flight over HTTP. */
@@ -47,9 +49,9 @@ export class Connection {
   #cancelReview: (() => void) | undefined;
 
   constructor(parts: Parts) {
-    const { settings, stopped } = parts;
+    const { settings, members, stopped } = parts;
     this.#parts = parts;
-    this.health = new Health({ ...settings, random: () => settings.environment.random() });
+    this.health = new Health({ ...settings, members, random: () => settings.environment.random() });
     this.idleness = new Idleness(settings.environment.clock);
     onAbort(stopped, () => this.#rest());
   }
@@ -83,7 +85,7 @@ export class Connection {
   noteCall(isShared: boolean): void {
     this.idleness.callStarted();
     if (isShared) this.#callsSinceReview += 1;
-    if (this.#parts.settings.preferredEndpoint !== undefined && this.#watchers.isEmpty)
+    if (this.health.mayReturn && this.#watchers.isEmpty)
       this.#execute(this.health.called(this.#nowMs()));
     if (this.#parts.settings.callsOver !== "socket") return;
     this.#hasCalls ||= isShared;
@@ -144,7 +146,7 @@ export class Connection {
     openSocket: (options: WatchSocketOptions) => WatchSocket,
     isStream: boolean,
   ): Link {
-    const { settings, leases } = this.#parts;
+    const { settings, members, leases } = this.#parts;
     const authorization = settings.authorization?.(endpoint);
     // In a browser, a gateway's CORS rules might reject a stream that has a further header.
     const isIntroduced = !isStream || isNodeHost();
@@ -153,11 +155,13 @@ export class Connection {
       ...settings.headers,
       ...(authorization && { authorization }),
     };
+    const open = () =>
+      openSocket({ endpoint, headers, tls: settings.tls, json: settings.wireJson });
     const link = new Link({
       ...this.#parts,
       endpoint,
       authorization,
-      socket: openSocket({ endpoint, headers, tls: settings.tls, json: settings.wireJson }),
+      socket: members.openSocket(endpoint, open),
       isStream,
       observe: this.observe,
       onLeaseNotice: (leaseId) => leases.noticed(leaseId),

@@ -42,15 +42,20 @@ export class SeenPosition {
   /** Records a response's `Keyhold-Position` header. A different store resets the position. */
   note(text: string | null): void {
     if (!text || text === this.#seen?.text) return;
-    const dot = text.search(/\.[0-9]{1,15}$/);
-    if (dot < 1) return;
-    const storeId = text.slice(0, dot);
-    const index = Number(text.slice(dot + 1));
+    const position = parsePosition(text);
+    if (position === undefined) return;
+    const { storeId, index } = position;
     if (storeId === this.#seen?.storeId && index <= this.#seen.index) return;
     const before = this.storeId ?? storeId;
     this.#seen = { storeId, index, text };
     if (before !== storeId) this.#onOtherStore(before, storeId);
   }
+}
+
+/** Reads the value of a `Keyhold-Position` header. */
+export function parsePosition(text: string): { storeId: string; index: number } | undefined {
+  const dot = text.search(/\.[0-9]{1,15}$/);
+  return dot < 1 ? undefined : { storeId: text.slice(0, dot), index: Number(text.slice(dot + 1)) };
 }
 
 export function idempotencyHeaders(

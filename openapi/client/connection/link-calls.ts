@@ -149,6 +149,11 @@ export class LinkCalls {
     this.#nextRound = undefined;
   }
 
+  /** The node is slow but works, so a retry would only add to the load. */
+  prolong(): void {
+    for (const { call } of this.#sent.values()) call.prolong();
+  }
+
   /** The node has answered a ping that followed these calls' timeouts, so their answers are lost. */
   forgetOverdue(pingedAtMs: number): void {
     for (const [id, sent] of this.#sent)

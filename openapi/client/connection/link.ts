@@ -5,6 +5,7 @@ import type { Settings } from "../options.ts";
 import { isOpen, type LinkFailure, LinkStatus, type Observation } from "./health.ts";
 import type { SeenPosition } from "./idempotency.ts";
 import { LinkCalls } from "./link-calls.ts";
+import type { Members } from "./members.ts";
 import type { NodeEvents, NodeSocket, WatchSocket } from "./socket.ts";
 
 const watchEvents = [
@@ -35,6 +36,7 @@ export type LinkedWatch = {
 export type LinkParts = {
   readonly settings: Settings;
   readonly seen: SeenPosition;
+  readonly members: Pick<Members, "learn">;
   readonly endpoint: string;
   /** The credential of the handshake. */
   readonly authorization: string | undefined;
@@ -62,6 +64,8 @@ export class Link extends LinkStatus {
   hello: wire.Hello | undefined;
   /** Set if `takesCalls`. */
   calls: LinkCalls | undefined;
+  /** When a pong or a watch's renewal last showed that the node is current. */
+  confirmedAtMs = Number.NEGATIVE_INFINITY;
   readonly #parts: LinkParts;
   readonly #watches = new Map<string, LinkedWatch>();
   readonly #cancelHandshakeLimit: () => void;
@@ -147,12 +151,26 @@ export class Link extends LinkStatus {
     this.#parts.observe({ kind: "receiving", link: this });
   }
 
+  /** As `setTimeLimit`, for a response on this link. The node is pinged halfway. */
+  limitWait(limitMs: number, onTimeout: () => void, deadlineMs: number): () => void {
+    const { clock } = this.#parts.settings.environment;
+    return setTimeLimit(clock, limitMs, onTimeout, deadlineMs, this.#onLate);
+  }
+
+  readonly #onLate = (): void => this.#parts.observe({ kind: "late", link: this });
+
   ping(): void {
-    const sentAtMs = this.#parts.settings.environment.clock.monotonicMs();
-    this.socket.emit("ping", {}, () => {
+    const { clock } = this.#parts.settings.environment;
+    const sentAtMs = clock.monotonicMs();
+    // A quiet link only needs to be kept open.
+    const confirm = this.isOwed || this.isInDoubt;
+    this.socket.emit("ping", { confirm }, (ack) => {
+      const isConfirmed = (ack as wire.PingAck).current === true;
       this.#noteBytes();
+      if (isConfirmed) this.confirmedAtMs = clock.monotonicMs();
+      if (isConfirmed) this.calls?.prolong();
       this.calls?.forgetOverdue(sentAtMs);
-      this.#parts.observe({ kind: "ponged", link: this });
+      this.#parts.observe({ kind: isConfirmed ? "confirmed" : "ponged", link: this });
       this.#parts.onCapacity();
     });
   }
@@ -183,7 +201,7 @@ export class Link extends LinkStatus {
 
   #onHello(hello: wire.Hello): void {
     if (this.hello !== undefined || this.state === "closed") return;
-    const { seen, observe, onLeaseNotice, onJobNotice } = this.#parts;
+    const { seen, members, observe, onLeaseNotice, onJobNotice } = this.#parts;
     const offer = this.isStream ? undefined : hello.calls;
     this.hello = hello;
     this.#cancelHandshakeLimit();
@@ -200,6 +218,8 @@ export class Link extends LinkStatus {
       // Only a call may reveal another store, because that ends the client's holds.
       if (seen.text === undefined) seen.note(offer.position);
     }
+    members.learn(this.endpoint, hello.members?.urls, hello.members?.position);
+    this.socket.on("members", ({ urls, position }) => members.learn(this.endpoint, urls, position));
     observe({ kind: "greeted", link: this, takesCalls: offer !== undefined });
   }
 }

@@ -3,6 +3,7 @@
  * only then gets its path. So the backlog of an overloaded node forms in its clients, where it
  * delays no renewal and can still fail over.
  */
+import { idleClock } from "../environment.ts";
 import type { Settings } from "../options.ts";
 import { Batch } from "./batches.ts";
 import type { Sendable } from "./call-types.ts";
@@ -15,6 +16,9 @@ import { Backoff, type FailedAttempt, rareRetries } from "./retries.ts";
 
 /** Renewals wait no longer than this for those in flight, which may never get a response. */
 const renewalDelayMsMax = 20;
+
+/** A renewal with less time for an endpoint uses HTTP, whose handshake takes fewer round trips. */
+const handshakeMsMin = 1_000;
 
 /**
  * A chain of writes starts with this many requests, and gets one more for each that ends (slow start).
@@ -41,6 +45,10 @@ export class Queue {
   #followingMax = followingMin;
   #isFlushScheduled = false;
   #cancelRenewalDelay: (() => void) | undefined;
+  /** Set while renewals wait for a handshake. */
+  #cancelHandshakeWait: (() => void) | undefined;
+  /** `served` when such a wait last timed out. There is only one, as a proxy may hold every WebSocket. */
+  #servedAtFutileWait = -1;
 
   constructor(settings: Settings, connection: Connection, rest: Rest) {
     this.#settings = settings;
@@ -62,6 +70,12 @@ export class Queue {
   get awaitsLink(): boolean {
     const { health } = this.#connection;
     return health.route().link === undefined && health.suspended() !== undefined;
+  }
+
+  /** A call has waited in vain for the link that carries the others, and needs another node. */
+  leaveLink(): void {
+    const path = this.#connection.health.route();
+    if (path.link?.isOwed) this.#connection.observe({ kind: "timedOut", path });
   }
 
   add(call: Sendable, given: Lane): void {
@@ -113,8 +127,35 @@ export class Queue {
 
   #flushRenewals(others: Path<Link>): void {
     const path = this.#connection.route(true);
+    if (path.link === undefined && this.#renewalsAwaitHandshake()) return;
+    this.#cancelHandshakeWait?.();
+    this.#cancelHandshakeWait = undefined;
     this.#flush("renewal", path);
     if (path.link !== others.link) path.link?.calls?.flush();
+  }
+
+  /**
+   * A client that has lost its link opens another, so a request would cost the node a second
+   * handshake. The wait takes the place of that request, and is over when that would be hedged.
+   */
+  #renewalsAwaitHandshake(): boolean {
+    const connection = this.#connection;
+    const waiting = this.#waiting.renewal;
+    const waitMs = waiting.reduce((least, { hedgeMs }) => Math.min(least, hedgeMs), Infinity);
+    if (waitMs < handshakeMsMin || this.#servedAtFutileWait === this.served) return false;
+    if (!waiting.every((call) => call.mayUseLink && connection.awaitsLink(call))) return false;
+    const endpoint = connection.health.current;
+    if (!connection.health.find(endpoint, ({ state }) => state === "connecting")) return false;
+    this.#cancelHandshakeWait ??= idleClock(this.#settings.environment.clock).setTimer(
+      waitMs,
+      () => {
+        this.#cancelHandshakeWait = undefined;
+        this.#servedAtFutileWait = this.served;
+        connection.observe({ kind: "timedOut", path: { endpoint }, isRenewal: true });
+        this.wake();
+      },
+    );
+    return true;
   }
 
   /** Sends the calls of a lane in order, until one has to wait. Each may add those that follow it. */
@@ -125,8 +166,8 @@ export class Queue {
     const calls = isAlone ? undefined : path.link?.calls;
     const endpoint = this.#connection.health.current;
     const http = this.#httpOf(endpoint);
-    // A renewal must reach another node at once, because this one may be silent. Nor may a call that
-    // has given up on links wait behind others.
+    // A renewal must not wait for a pong, because the node may be silent. Nor may a call that has
+    // given up on links wait behind others.
     const mayAwaitLink =
       path.link === undefined &&
       lane !== "renewal" &&

@@ -3,6 +3,8 @@ import { LinkedList } from "../base/linked-list.ts";
 import type { Clock, Moment } from "../environment.ts";
 import type { Notifier } from "./call-types.ts";
 
+export type WatchLink = { readonly confirmedAtMs: number };
+
 /** A lease that a client renews. */
 export type RenewedLease = {
   readonly leaseId: string;
@@ -10,7 +12,7 @@ export type RenewedLease = {
   /** The time until its next renewal, or undefined if a watch must not renew it. */
   readonly dueInMs: () => number | undefined;
   /** A watch has sent its renewal. `renewed` follows. */
-  readonly sent: () => void;
+  readonly sent: (link: WatchLink) => void;
   /** Takes the result of that renewal, or undefined if it failed. */
   readonly renewed: (renewal: wire.LeaseRenewal | undefined, sentAt: Moment) => void;
   /** The link that reports when one of its locks is lost or requested. */

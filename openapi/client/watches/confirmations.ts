@@ -77,8 +77,9 @@ export class Confirmations {
     this.#parts = parts;
   }
 
+  /** Whether the watch awaits a confirmation, or the result of a slow renewal. */
   isAsking(watchId: string): boolean {
-    return this.#plans.get(watchId)?.askedAtMs !== undefined;
+    return this.#plans.get(watchId)?.askedAtMs !== undefined || this.#renewing?.watchId === watchId;
   }
 
   /** Plans a watch's next request. `currentUntilMs` is undefined while it is catching up. */
@@ -164,7 +165,7 @@ export class Confirmations {
       const leases = due.splice(0);
       const leaseIds = leases.map(({ leaseId }) => leaseId);
       if (leases.length > 0) this.#renewing = { watchId, sentAt, leases };
-      for (const lease of leases) lease.sent();
+      for (const lease of leases) lease.sent(link);
       const report = this.#reporters.get(watchId)?.();
       link.socket.emit("watch:confirm", {
         watchId,
@@ -181,6 +182,8 @@ export class Confirmations {
     if (renewing?.watchId !== watchId) return;
     this.#renewing = undefined;
     if (position !== undefined) this.#parts.leases.notePosition(position);
+    // Only a quorum can renew.
+    if (renewals.length > 0) this.#parts.link.confirmedAtMs = this.#parts.clock.monotonicMs();
     for (const [i, lease] of renewing.leases.entries()) {
       const renewal = renewals[i];
       lease.renewed(renewal?.leaseId === lease.leaseId ? renewal : undefined, renewing.sentAt);

@@ -1,6 +1,6 @@
 import type * as wire from "../../generated/types.ts";
 import { onAbort } from "../base/signals.ts";
-import type { LinkFailure } from "../connection/health.ts";
+import { isSilent, type LinkFailure } from "../connection/health.ts";
 import type { Link, WatchMessage } from "../connection/link.ts";
 import { wireTimeoutMs } from "../connection/retries.ts";
 import type { Transport } from "../connection/transport.ts";
@@ -256,7 +256,8 @@ export class WatchSession {
     const { state, failure, silentMs } = this.link;
     const { code, detail, cause } = failure;
     const mayStay = this.#currentUntilMs !== undefined && this.isCurrent;
-    if (state === "open" && (mayStay || silentMs < this.#options.silentMsMax())) return;
+    const isOverdue = isSilent(this.link) && silentMs >= this.#options.silentMsMax();
+    if (state === "open" && (mayStay || !isOverdue)) return;
     if (code === undefined) this.end({ kind: "disconnected", detail, cause });
     else this.#reject({ watchId: this.#watchId, code, detail });
   }

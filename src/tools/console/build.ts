@@ -57,6 +57,18 @@ const withoutHolds: Plugin = {
     ),
 };
 
+/** A page may connect only to the node that served it. */
+const withoutMembers: Plugin = {
+  name: "without-members",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /openapi\/client\/connection\/members\.ts$/ }, () => ({
+      contents: `export class Members {
+        constructor({ endpoints }) { this.groups = { configured: endpoints, learned: [], former: [] }; }
+        learn() {} noteResponse() {} needsCheck() {} openSocket(_, open) { return open(); }
+      }`,
+    })),
+};
+
 /** Replaces functions of an SDK module with expressions, so that what only they use is dropped. */
 function replacing(file: string, functions: Readonly<Record<string, string>>): Plugin {
   return {
@@ -197,6 +209,7 @@ await build({
     wholeShell,
     withoutUnusedSdk,
     withoutHolds,
+    withoutMembers,
     ...withoutUnusedCalls,
     ...withoutNodeParts,
     withoutArgumentChecks,

@@ -234,7 +234,7 @@ describe("a holder", () => {
     const { client, nodes, finish, pass } = startSocketNodes();
     const hold = await must(finish(client.locks.acquire("x", { ttlMs: 15_000 })));
     await pass(3_000);
-    for (const node of [nodes.a, nodes.b]) node.commitMs = 1e9;
+    for (const node of [nodes.a, nodes.b]) Object.assign(node, { commitMs: 1e9, isCutOff: true });
     await pass(60_000);
     expect(hold.state).toBe("held");
   });

@@ -23,7 +23,8 @@ const idle = { calls: 0, isWaiting: false, isHolding: false, followsJobs: false,
 function start(endpoints = ["a", "b", "c"], random = () => 0, preferredEndpoint?: string) {
   const retry = { delayMsMin: 50, delayMsMax: 1_000, attemptsMax: 50 };
   const options = { endpoints, retry, random, attemptTimeoutMs: 3_000, callsOver: "socket" };
-  const health = new Health({ ...options, preferredEndpoint });
+  const members = { groups: { configured: endpoints, learned: [], former: [] } };
+  const health = new Health({ ...options, members, preferredEndpoint });
   const time = { ms: 0 };
   const shown = (effects) =>
     effects
@@ -36,7 +37,7 @@ function start(endpoints = ["a", "b", "c"], random = () => 0, preferredEndpoint?
     return link;
   };
   return {
-    ...{ health, time, observe, dial },
+    ...{ health, members, time, observe, dial },
     note: (kind, endpoint, more = {}) =>
       observe({ kind, path: { endpoint, link: more.link }, ...more }),
     open(endpoint: string) {
@@ -79,12 +80,10 @@ describe("the verdict", () => {
     expect(health.verdictOf("a")).toBe("slow");
   });
 
-  test("of a node that serves later than an attempt's usual time is slow", () => {
+  test("of a node that serves is good, however late", () => {
     const { health, note } = start();
-    note("served", "a", { tookMs: 3_000 });
-    expect(health.current).toBe("a");
-    note("served", "a", { tookMs: 3_001 });
-    expect([health.verdictOf("a"), health.current]).toEqual(["slow", "b"]);
+    note("served", "a", { tookMs: 9_000 });
+    expect([health.verdictOf("a"), health.current]).toEqual(["good", "a"]);
   });
 });
 
@@ -162,6 +161,43 @@ describe("a failover", () => {
   });
 });
 
+describe("the members that a client has learned", () => {
+  const groups = { configured: ["a", "b"], learned: ["m"], former: ["gone"] };
+
+  test("are tried after the configured endpoints, and before those that have left", () => {
+    const { health, members, note, time } = start(["a", "b", "gone"]);
+    members.groups = groups;
+    const tried = Array.from({ length: 6 }, () => {
+      const { current } = health;
+      note("broken", current);
+      time.ms += 100;
+      return current;
+    });
+    expect(tried).toEqual(["a", "b", "m", "gone", "a", "b"]);
+  });
+
+  test("are not tried while a configured endpoint is only busy, or has failed in an earlier outage", () => {
+    const { health, members, note } = start(["a", "b", "gone"]);
+    members.groups = groups;
+    for (const endpoint of ["a", "b"]) note("busy", endpoint);
+    expect(health.current).toBe("a");
+    note("broken", "a");
+    note("served", "b");
+    note("broken", "b");
+    expect(health.current).toBe("a");
+  });
+
+  test("are left for home once that serves again, unless it has left the cluster", () => {
+    for (const former of [[], ["a"]]) {
+      const { health, members, note, time } = start(["a"]);
+      members.groups = { configured: former.length === 0 ? ["a"] : [], learned: ["m"], former };
+      note("broken", "a");
+      health.called(time.ms);
+      expect(health.called(time.ms + 40_000)).toEqual(former[0] ? [] : [{ kind: "probeHome" }]);
+    }
+  });
+});
+
 test("an attempt gets twice the time that the last one took, from one to four usual times", () => {
   const { health, note } = start(["a"]);
   const steps = [
@@ -207,6 +243,19 @@ describe("a link", () => {
     expect(review(1, {})).toEqual(["close a"]);
   });
 
+  test.each([
+    [0, 4],
+    [0.3, 5],
+    [0.999, 6],
+  ])("of a client that has drawn %d is silent at review %i", (chance, reviews) => {
+    const { open, review } = start(["a"], () => chance);
+    const link = Object.assign(open("a"), { isOwed: true });
+    review(reviews - 1);
+    expect(isSilent(link)).toBe(false);
+    review();
+    expect(isSilent(link)).toBe(true);
+  });
+
   test("is not blamed for a pause of the client's process", () => {
     const { open, review, time } = start();
     const link = Object.assign(open("a"), { isOwed: true });
@@ -234,7 +283,7 @@ describe("a link", () => {
       const link = Object.assign(open("a"), { isOwed: true });
       review(4);
       if (isConnected) open("b");
-      observe({ kind: "ponged", link });
+      observe({ kind: "confirmed", link });
       expect(health.current).toBe(isConnected ? "b" : "a");
     }
   });
@@ -330,32 +379,31 @@ describe("while the next endpoint has no link", () => {
     expect(health.route(true)).toEqual({ endpoint: "b" });
   });
 
-  test.each([3, 4])("a node that answers after %i reviews ends the failover", (reviews) => {
+  test("a node that was paused ends the failover when it confirms that it is current", () => {
     const { health, open, note, dial, observe, review } = start();
     const link = open("a");
-    note("timedOut", "a", { link });
+    expect([1, 2].map(() => observe({ kind: "late", link }))).toEqual([["ping a"], []]);
+    review(3);
+    for (const isRenewal of [false, true]) note("timedOut", "a", { link, isRenewal });
     dial("b");
-    review(reviews);
-    expect(observe({ kind: "ponged", link })).toEqual(["close b"]);
-    note("served", "a", { link, tookMs: 5_000 });
-    expect([health.current, health.verdictOf("a")]).toEqual(["a", "good"]);
-    review(10);
-    note("served", "a", { link, tookMs: 5_000 });
-    expect([health.current, health.verdictOf("a")]).toEqual(["b", "slow"]);
+    expect(observe({ kind: "confirmed", link })).toEqual(["close b"]);
+    expect([health.route(), health.verdictOf("a")]).toEqual([{ endpoint: "a", link }, "good"]);
   });
 
   test.each([
-    ["is on time, as that of a cut-off node is", 2, {}],
-    ["follows a failed renewal", 3, { hasFailedRenewal: true }],
-    ["is from a retired link", 4, { isRetired: true }],
-    ["is from a link that has just ended another", 4, { backlogUntil: 10 }],
-  ])("the failover continues after a pong that %s", (_, reviews, state) => {
-    const { open, note, dial, observe, review } = start();
+    ["confirms nothing, as that of a cut-off node", "ponged", { silentReviews: 3 }],
+    [
+      "is from a node that has answered pings, but not the calls",
+      "confirmed",
+      { silentReviews: 2 },
+    ],
+    ["is from a retired link", "confirmed", { silentReviews: 3, isRetired: true }],
+  ])("the failover continues after a pong that %s", (_, kind, state) => {
+    const { health, open, note, dial, observe } = start();
     const link = Object.assign(open("a"), state);
-    note("timedOut", "a", { link });
+    for (const _ of [1, 2]) note("timedOut", "a", { link });
     dial("b");
-    review(reviews);
-    expect(observe({ kind: "ponged", link })).toEqual([]);
+    expect([observe({ kind, link }), health.current]).toEqual([[], "b"]);
   });
 
   test("a review starts a second handshake only when the first is overdue", () => {
@@ -422,7 +470,8 @@ function violatedBy(link: LinkStatus, { links }): string[] {
 test("after any history, links keep their invariants, and calls take only one that has answered since a timeout", async () => {
   const evidence = ["served", "busy", "rejected", "timedOut", "broken"];
   const ofHandshakes = ["greeted", "stalled", "closed"];
-  const ofOpenLinks = ["ponged", "heard", "receiving", "expired", "closed"];
+  const pongs = ["ponged", "confirmed"];
+  const ofOpenLinks = [...pongs, "late", "heard", "receiving", "expired", "closed"];
   const kinds = ["dial", "open", "review", "review", ...evidence, ...ofHandshakes, ...ofOpenLinks];
   const step = fc.tuple(fc.constantFrom(...kinds), fc.constantFrom("a", "b", "c"), fc.nat(5));
   await fc.assert(
@@ -443,7 +492,7 @@ test("after any history, links keep their invariants, and calls take only one th
           observe({ kind, link, failure: { detail: "" }, takesCalls: index > 1 });
         expect(all.flatMap((one) => violatedBy(one, health))).toEqual([]);
 
-        if (kind === "ponged") doubted.delete(link);
+        if (pongs.includes(kind)) doubted.delete(link);
         for (const other of kind === "timedOut" ? health.links : [])
           if (other.endpoint === endpoint && other.state === "open") doubted.add(other);
 

@@ -36,7 +36,8 @@ test("a call that is sent at once sets one timer, which its answer cancels", asy
     answers: [{ id: 2, status: 200, body: { key: "k" } }],
   });
   expect(await written).toEqual({ ok: true, value: { key: "k" } });
-  expect([delays, clock.dueInMs()]).toEqual([[1_500], before]);
+  // Half of the attempt's time, with this client's patience.
+  expect([delays, clock.dueInMs()]).toEqual([[1_600], before]);
 });
 
 test("a second write follows the only one in flight, and none that has ended", async () => {
@@ -172,6 +173,7 @@ test("a retry has the first attempt's key, the current token and its caller's co
 test("the late answer to an attempt that has timed out does not end its retry", async () => {
   const { client, node, sockets, calls, pass, finish } = await start();
   node.losesAnswers = true;
+  node.isCutOff = true;
   node.commitMs = 2_000;
   const read = client.config.get("k");
   await pass(3_500);

@@ -18,8 +18,12 @@ type Node = {
   isOld?: boolean;
   /** It rejects every call with this code. */
   rejects?: string;
+  /** It answers pings after trying in vain for a second to confirm that it is current. */
+  isCutOff?: boolean;
   /** Calls take this long, and pings do not. */
   commitMs?: number;
+  /** A watch's confirmation takes this long. */
+  confirmMs?: number;
   /** Everything else on a socket takes this long. */
   lagMs?: number;
   /** The window that its `hello` offers. */
@@ -94,9 +98,10 @@ export function startSocketNodes(
     };
     const current = () => ({ revision: node.revision ?? 1, currentForMs: 4_900 });
     const receive = {
-      ping: (_, ack) => {
+      ping: ({ confirm }, ack) => {
         socket.pings += 1;
-        later(ack);
+        const current = confirm && !node.rejects && !node.isCutOff;
+        later(() => ack({ ok: true, current }), confirm && node.isCutOff ? 1_000 : node.lagMs);
       },
       "watch:open": ({ watchId }, ack) =>
         later(() => {
@@ -107,7 +112,7 @@ export function startSocketNodes(
         }),
       "watch:confirm": ({ watchId, leaseIds }) => {
         const renewals = leaseIds?.map((leaseId) => ({ leaseId, ttlMs: grant.ttlMs }));
-        later(() => send("watch:confirmed", { watchId, renewals, ...current() }));
+        later(() => send("watch:confirmed", { watchId, renewals, ...current() }), node.confirmMs);
       },
       calls: (text) => {
         if (node.breaksSockets) return later(() => send("close", "transport close"));

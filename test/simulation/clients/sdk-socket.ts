@@ -112,7 +112,8 @@ export class SdkSocket {
     if (id !== "") this.#unacknowledged.set(id, name);
     network.onSocketMessage({ stage: "sending", name, node: this.#node });
 
-    const work = name === "calls" || id !== "" ? "socketCall" : "socketMessage";
+    const usual = name === "calls" || id !== "" ? "socketCall" : "socketMessage";
+    const work = name === "ping" ? "ping" : usual;
     const delayMs = this.#passes(false);
     if (delayMs === null) return;
     this.#lanes.up.send(delayMs, () => {

@@ -24,7 +24,7 @@ export const halfBrokenMutants: readonly Mutant[] = [
       },
       {
         file: "openapi/client/watches/session.ts",
-        find: "(mayStay || silentMs < this.#options.silentMsMax())",
+        find: "(mayStay || !isOverdue)",
         replace: "true",
       },
     ],

@@ -12,6 +12,8 @@ const costsMs = {
   socketCall: 0.5,
   /** Any other socket message, priced as a read. */
   socketMessage: 0.22,
+  /** An estimate. It involves no other node, and does not wait behind other messages. */
+  ping: 0.1,
   close: 0,
 } as const;
 
@@ -53,7 +55,8 @@ export class ClientWork {
     const queue = work === "handshake" ? this.#handshakes : this.#requests;
     // An idle queue saves up no credit.
     queue.virtualMs = Math.max(queue.virtualMs, this.#virtualMs);
-    queue.tasks.push({ work, run });
+    if (work === "ping") queue.tasks.unshift({ work, run });
+    else queue.tasks.push({ work, run });
     if (!this.#isBusy) this.#startNext();
   }
 
