@@ -52,7 +52,7 @@ const withoutHolds: Plugin = {
         export class TokenGrace { accepted() {} }
         export class Lifecycle { constructor(closed) { this.inJob = { closed }; } }
         export class RetryQueues { join() {} }
-        export class LinkCalls { isOpen = true; close() { this.isOpen = false; } }`,
+        export class LinkCalls { isOpen = true; close() { this.isOpen = false; } prolong() {} forgetOverdue() {} }`,
       }),
     ),
 };
@@ -86,6 +86,19 @@ function replacing(file: string, functions: Readonly<Record<string, string>>): P
   };
 }
 
+/** Empties methods of a class in an SDK module, which esbuild would keep although nothing calls them. */
+function emptying(file: string, ...methods: readonly string[]): Plugin {
+  const pattern = new RegExp(`^  (${methods.join("|")})\\(.*?^  }$`, "gms");
+  return {
+    name: `emptying-in-${file}`,
+    setup: ({ onLoad }) =>
+      onLoad({ filter: new RegExp(`openapi/client/${file}$`) }, ({ path }) => ({
+        loader: "ts",
+        contents: readFileSync(path, "utf8").replaceAll(pattern, "  $1() {}"),
+      })),
+  };
+}
+
 const nothing = "() => undefined";
 
 /**
@@ -107,6 +120,14 @@ const withoutUnusedCalls = [
   }),
   replacing("config/schema.ts", { checkValue: nothing }),
   replacing("connection/transport.ts", { withHooks: "(call) => call" }),
+  // It renews no leases, and makes no calls on its socket.
+  emptying("connection/queue.ts", "#renewalsAwaitHandshake", "#expectsLink", "leaveLink"),
+  emptying("connection/connection.ts", "awaitsLink", "dialForCalls", "#followLeases"),
+  emptying("connection/call-loop.ts", "#startHedge", "#requestWrites"),
+  emptying("connection/health.ts", "#linkForRenewal", "probedHome"),
+  // It has one endpoint, and so none to prefer.
+  replacing("connection/home-probe.ts", { probeHome: nothing }),
+  replacing("options.ts", { preferredAmong: nothing }),
 ];
 
 /** A browser has `fetch`, and no agents, TLS options, files, environment variables or tracing. */
