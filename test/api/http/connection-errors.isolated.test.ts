@@ -184,7 +184,8 @@ const refused: readonly Case[] = [
 
 describe("every error before routing", transcript, () => {
   describe("gets a problem, and is counted and logged", () => {
-    test.concurrent.each(refused)("$name", async ({ name, bytes, status, code }) => {
+    // One at a time, because a scrape shares the text of one that is already running.
+    test.each(refused)("$name", async ({ name, bytes, status, code }) => {
       const of = status === 408 ? hasty : api;
       const answer = only(await exchange(bytes(), of));
       expect(answer.status, answer.text).toBe(status);
