@@ -159,6 +159,34 @@ export class LiveValues {
     }
   }
 
+  /** Returns those of `keys` that the schema does not strip, given the newest values of the others. */
+  usedAmong(keys: readonly string[]): ReadonlySet<string> {
+    const { schema, prefixes } = this.#rules;
+    if (schema === undefined || keys.length === 0) return new Set(keys);
+    const probes = keys.flatMap((key) => {
+      const path = this.#shape.pathOf(locate(prefixes, key).name);
+      // A name such as `db/port` may also be merged into the map `db`.
+      const above = parentsOf(path.at(-1) ?? "").map((name) => path.with(-1, name));
+      return [path, ...above].map((each) => ({ key, path: each, value: undefined }));
+    });
+    const rows = this.#table.draft(this.#pending).version.rows();
+    const newest = merged(this.#defaults, rows, (base, { value }) => mergeDeeply(base, value));
+    // This copies each object on the way, so that it can get a getter.
+    const byDepth = probes.toSorted((a, b) => a.path.length - b.path.length);
+    const input = merged(newest, byDepth, (value) => value);
+    const used = new Set<string>();
+    for (const { key, path } of byDepth.toReversed()) {
+      const [parent, name] = [at(input, path.slice(0, -1)), path.at(-1) ?? ""];
+      const { value, get: earlier } = Object.getOwnPropertyDescriptor(parent, name) ?? {};
+      const get = () => used.add(key) && (earlier ? earlier() : value);
+      Object.defineProperty(parent, name, { get });
+    }
+    const checked = checkValueNow(schema, input);
+    // This reads the whole output: a schema that strips nothing may return its input unread.
+    if (checked.ok) frozen(checked.value);
+    return used;
+  }
+
   /**
    * The first values are accepted together or not at all, because only a default or an earlier layer
    * could stand in for one. That includes those that the caller could not read (`hasGaps`).

@@ -133,7 +133,7 @@ describe("a rejected value", () => {
     const seen: unknown[] = [];
     live.onChange(({ value }) => seen.push(value));
     expect(await live.ready()).toMatchObject(failure);
-    expect([live.status.source, seen]).toEqual(["defaults", []]);
+    expect([live.status.source, seen]).toEqual(["nothing", []]);
     expect(warnings).toEqual([expect.stringContaining('ignores the value of "ready/size"')]);
     await write("ready/", { size: 2 }, live);
     await write("ready/", { size: "many" }, live);
