@@ -2,7 +2,7 @@ import { release } from "../generated/operations.ts";
 import { maskedUrl } from "./base/masked-url.ts";
 import type { JsonForm } from "./config/value.ts";
 import { type ClientTls, type Http, httpOf } from "./connection/host-fetch.ts";
-import { wireJsonOf } from "./connection/json.ts";
+import { defaultWireJson, wireJsonOf } from "./connection/json.ts";
 import { tlsReaderOf } from "./connection/tls.ts";
 import { type Environment, hostEnvironment, isNodeHost } from "./environment.ts";
 import type { ClientHooks } from "./hooks.ts";
@@ -72,10 +72,11 @@ export type ClientOptions = {
   readonly cert?: string | (() => string) | undefined;
   readonly key?: string | (() => string) | undefined;
   /**
-   * Replaces `JSON` for parsing and serializing values. `JSON` rounds numbers with more than 15
-   * digits. If other programs store such numbers, pass a lossless implementation, such as
-   * `{ parse, stringify }` from lossless-json. It sees only your values, and none of the protocol's
-   * fields. A value that it rejects fails the call, the watch or the live config's key that has it.
+   * Replaces `JSON` for parsing and serializing values. Without it, a value is rejected if it has an
+   * integer that JavaScript would round, such as a 64-bit ID. To read those, pass a lossless
+   * implementation, such as `{ parse, stringify }` from lossless-json. It sees only your values, and
+   * none of the protocol's fields. A rejected value fails the call, the watch or the live config's
+   * key that has it.
    */
   readonly json?: JsonForm;
   /** Closes the client when it aborts, like `close`. */
@@ -254,7 +255,7 @@ export function toSettings(options: ClientOptions): Settings {
     hooks: options.hooks ?? {},
     environment,
     json,
-    wireJson: wireJsonOf(json),
+    wireJson: options.json ? wireJsonOf(json) : defaultWireJson(),
     http: httpOf(options.environment?.fetch, readTls),
     get tls() {
       return readTls?.();

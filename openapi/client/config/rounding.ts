@@ -7,12 +7,19 @@ export function mayBeRounded(text: string): boolean {
 
 /** Whether `stored` has a number that JavaScript rounds, and that is missing from `rewritten`. */
 export function isRounded(stored: string, rewritten: string): boolean {
-  return numbersIn(stored).some((text) => {
-    const number = Number(text);
-    // Other languages print a double with 17 digits, which is the same number.
-    const forms = [String(number), ...(text.includes(".") ? [number.toPrecision(17)] : [])];
-    return !forms.map(digitsOf).includes(digitsOf(text)) && !rewritten.includes(text);
-  });
+  return numbersIn(stored).some((text) => losesDigits(text) && !rewritten.includes(text));
+}
+
+/** An integer that JavaScript prints with the same digits, such as 10 ** 18, is not rounded. */
+export function hasRoundedInteger(json: string): boolean {
+  return numbersIn(json).some((text) => /^\d{16,}$/.test(text) && losesDigits(text));
+}
+
+function losesDigits(text: string): boolean {
+  const number = Number(text);
+  // Other languages print a double with 17 digits, which is the same number.
+  const forms = [String(number), ...(text.includes(".") ? [number.toPrecision(17)] : [])];
+  return !forms.map(digitsOf).includes(digitsOf(text));
 }
 
 function numbersIn(text: string): readonly string[] {

@@ -2,15 +2,19 @@
  * Applies the client's `json` option to users' values, and to nothing else. A parser may wrap
  * numbers or reject input, and the protocol's own fields must survive both.
  */
+import { hasRoundedInteger } from "../config/rounding.ts";
 import { deletionType, isJson, type JsonForm, policyRoot } from "../config/value.ts";
 
-/** Stands in a message for a value that the user's parser has rejected. */
+/** Stands in a message for a value that the parser has rejected. */
 export class Unreadable {
+  /** Until a value has been rejected, no message needs to be searched for one. */
+  static hasOccurred = false;
   /** It may quote the value, so it must not be logged. */
   readonly reason: string;
 
-  constructor(error: unknown) {
-    this.reason = `is rejected by the client's json option: ${String(error)}`;
+  constructor(reason: string) {
+    this.reason = reason;
+    Unreadable.hasOccurred = true;
   }
 }
 
@@ -19,6 +23,21 @@ type Fields = Readonly<Record<string, unknown>>;
 const valueMembers: readonly string[] = ["value", "before"];
 /** A rollout's labels may have any name, so they are not searched for values. */
 const opaqueMembers: readonly string[] = [...valueMembers, "labels"];
+
+/** The `JSON` for the messages of a client without the `json` option, which rounds no integer. */
+export function defaultWireJson(): JsonForm {
+  const reason =
+    "has an integer that JavaScript would round, such as a 64-bit ID. Store it as a string, or give the client a lossless json option.";
+  const unlessRounded: JsonForm = {
+    parse: (text) => (hasRoundedInteger(text) ? new Unreadable(reason) : JSON.parse(text)),
+    stringify: JSON.stringify,
+  };
+  // Only a number of 16 digits can be rounded. With `{16}`, the search would be 20 times slower.
+  const longNumber = new RegExp("\\d".repeat(16));
+  const parse = (text: string): unknown =>
+    longNumber.test(text) ? parseWithValues(text, unlessRounded) : JSON.parse(text);
+  return { parse, stringify: JSON.stringify };
+}
 
 /** Returns the `JSON` for whole requests, responses and messages. */
 export function wireJsonOf(json: JsonForm): JsonForm {
@@ -43,7 +62,7 @@ export function wrapperJsonOf(json: JsonForm): JsonForm {
 
 /** Returns the first value in a parsed message that is `Unreadable`, with its key if it has one. */
 export function findUnreadable(message: unknown, key = "the key"): string | undefined {
-  if (typeof message !== "object" || message === null) return undefined;
+  if (!Unreadable.hasOccurred || typeof message !== "object" || message === null) return undefined;
   const own = "key" in message ? JSON.stringify(message.key) : key;
   for (const [name, member] of Object.entries(message)) {
     if (member instanceof Unreadable) return `The value of ${own} ${member.reason}`;
@@ -69,7 +88,7 @@ export function parseWithValues(
     try {
       return json.parse(own);
     } catch (error) {
-      return new Unreadable(error);
+      return new Unreadable(`is rejected by the client's json option: ${String(error)}`);
     }
   });
 }
