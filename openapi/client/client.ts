@@ -3,6 +3,7 @@ import { createIdentityClient, type IdentityClient } from "./admin/identity.ts";
 import { checkArguments, withChecks } from "./arguments/arguments.ts";
 import { clientSignatures, createClientParameters } from "./arguments/signatures.ts";
 import { linkedController, onAbort, pause } from "./base/signals.ts";
+import { reportUnseenOf } from "./base/unseen.ts";
 import { type ConfigClient, createConfigClient } from "./config/config.ts";
 import { createTransport, type Transport } from "./connection/transport.ts";
 import { type Environment, hostEnvironment, isReadableOnce } from "./environment.ts";
@@ -117,6 +118,7 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
   // The owner of an election is the value that observers act on, so it has no default.
   const electionLocks = createLockClient(transport, { reportsErrorsAsLoss: true });
   const elections = createElectionClient(transport, electionLocks);
+  onAbort(controller.signal, () => reportUnseenOf(settings.environment));
   const close = () => {
     unlink();
     controller.abort(new Error("the client was closed"));
@@ -162,7 +164,7 @@ export function createClient(given: Partial<ClientOptions> | string = {}): Keyho
       await operations.waitFor(clock, shutDown(shutdownOptions), mayReturn);
     },
   };
-  return withChecks(client, clientSignatures);
+  return withChecks(client, clientSignatures, "", settings.environment);
 }
 
 /** The most time that a shutdown reserves at its end for jobs to stop and record their handover. */

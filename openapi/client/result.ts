@@ -55,12 +55,14 @@ export type Succeeded<Value> = Exclude<Value, { readonly ok: false }>;
 type Returned = {
   readonly ok?: unknown;
   readonly ran?: unknown;
+  readonly status?: unknown;
+  readonly headers?: unknown;
   readonly value?: unknown;
   readonly error?: { readonly code?: unknown; readonly cause?: unknown } | null;
 };
 
 /**
- * Finds a failure in what a caller's function returned: anything with `ok: false`, or a transaction
+ * Finds a failure in what a caller's function returned: anything with `ok: false` but a redirect, or a transaction
  * with `succeeded: false`. It also looks into successes, and into arrays, as from `Promise.all`. An
  * array may be a report with its own `ok` fields, so only the SDK's errors count there.
  */
@@ -73,7 +75,7 @@ export function failureIn(returned: unknown): WorkFailed | undefined {
     const result = (value ?? {}) as Returned;
     if (isUnmetTransaction(result)) return workFailed(result);
     if (result.ok === true || result.ran === true) values.set(result.value, isInArray);
-    if (result.ok !== false) continue;
+    if (result.ok !== false || isRedirect(result)) continue;
 
     const { error } = result;
     if (error?.code === "work_failed") return workFailed(error.cause ?? error);
@@ -88,8 +90,13 @@ function workFailed(cause: unknown): WorkFailed {
   return { code: "work_failed", detail, cause };
 }
 
+/** The `ok` of a Response is false for every status but 2xx. Status 0 is a network error. */
+function isRedirect({ status, headers }: Returned): boolean {
+  return typeof headers === "object" && Number(status) > 0 && Number(status) < 400;
+}
+
 /** `unmet` distinguishes a transaction from a program's own report. */
-function isUnmetTransaction(value: object): boolean {
+export function isUnmetTransaction(value: object): boolean {
   const { succeeded, unmet } = value as Readonly<Record<string, unknown>>;
   return succeeded === false && typeof unmet === "number";
 }

@@ -12,7 +12,10 @@ import {
   kind,
   object,
   required,
+  withChecks,
+  write,
 } from "../client/arguments/arguments.ts";
+import { WorkCalls } from "../client/base/unseen.ts";
 import type { WorkFailed } from "../client/errors.ts";
 import {
   err,
@@ -165,10 +168,9 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
 ): FencedPostgres<Client> {
   if (typeof pool?.totalCount !== "number")
     throw new TypeError("fencedPostgres needs a pg Pool. For a single client, use claimFence.");
-  return {
+  const methods: FencedPostgres<Client> = {
     async transaction(hold, work, options) {
       const claimant = claimantOf(hold, options);
-      checkArguments("fencedPostgres.transaction", transactionParameters, hold, work, options);
       const connected = await pool.connect().then(ok, notCommitted);
       if (!connected.ok) return connected;
 
@@ -181,6 +183,7 @@ export function fencedPostgres<Client extends PostgresPoolClient>(
       }
     },
   };
+  return withChecks(methods, { transaction: write(transactionParameters) }, "fencedPostgres.");
 }
 
 /**
@@ -331,9 +334,12 @@ class Session<Client extends PostgresPoolClient> {
   async #run<Value>(
     work: (client: Client) => Value | Promise<Value>,
   ): Promise<Result<Succeeded<Value>, FencedTransactionError>> {
+    const calls = new WorkCalls();
     let value: Value;
     try {
-      value = await work(scopedClient(this.#client, (...args) => this.#query(args)));
+      value = await calls.run(() =>
+        work(scopedClient(this.#client, (...args) => this.#query(args))),
+      );
     } catch (error) {
       this.#thrown = { error };
       const cause = this.#explained(this.#broken ?? error);
@@ -353,7 +359,7 @@ class Session<Client extends PostgresPoolClient> {
       return this.#failure(this.#late);
     }
 
-    const failure = failureIn(value);
+    const failure = failureIn(value) ?? calls.takeUnseen(value);
     if (failure !== undefined) {
       await this.#rollBack();
       return err({ ...failure, detail: `Nothing was committed: ${failure.detail}` });

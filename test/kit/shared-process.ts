@@ -6,8 +6,10 @@ import { ChildProcess } from "node:child_process";
 import { Server, Socket } from "node:net";
 import { afterAll, vi } from "vitest";
 
-/** The globals that Vitest, `fetch` and libraries such as lmdb add for themselves. */
-const libraryGlobal = /^(__|Symbol\((\$\$jest-|undici\.))/;
+/** The globals that Vitest, `fetch`, the SDK and libraries such as lmdb add for themselves. */
+const libraryGlobal = /^(__|Symbol\((\$\$jest-|undici\.|keyhold\.workCalls\.))/;
+/** The SDK has this one until its unchecked failures are collected. It only warns their clients. */
+const isOwnListener = ({ name }: { name: string }) => name !== "reportUnseenAtExit";
 
 const violations = new Set<string>();
 
@@ -52,8 +54,10 @@ function isolationError(): Error {
 function processState(): ReadonlyMap<string, unknown> {
   const state = new Map<string, unknown>([["the working directory", process.cwd()]]);
   for (const [name, value] of Object.entries(process.env)) state.set(`process.env.${name}`, value);
-  for (const event of process.eventNames())
-    state.set(`the listeners of ${String(event)}`, process.listenerCount(event));
+  for (const event of process.eventNames()) {
+    const { length } = process.listeners(event).filter(isOwnListener);
+    if (length > 0) state.set(`the listeners of ${String(event)}`, length);
+  }
   for (const key of Reflect.ownKeys(globalThis))
     if (!libraryGlobal.test(String(key))) state.set(`the global ${String(key)}`, globalOf(key));
   return state;

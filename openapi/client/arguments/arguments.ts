@@ -2,6 +2,8 @@
 // signatures.ts describes each call with the kinds in this file. A mistake, such as an unknown
 // option or a wrong type, fails the call before it sends anything.
 
+import { hasFailed, type Outcome, watched } from "../base/unseen.ts";
+import type { Environment } from "../environment.ts";
 import { invalidRequest } from "../errors.ts";
 import { err } from "../result.ts";
 
@@ -174,9 +176,16 @@ export function checkArguments(
 type Signature = {
   readonly effect: "write" | "read" | "stream";
   readonly parameters: Fields;
+  /** Whether a failure leaves things as the caller wanted them, so that nobody has to look at it. */
+  readonly isHarmless?: ((outcome: Outcome, first: never) => boolean) | undefined;
 };
 
-export const write = (parameters: Fields): Signature => ({ effect: "write", parameters });
+/** A call whose failure must not pass unseen. */
+export const write = (parameters: Fields, isHarmless?: Signature["isHarmless"]): Signature => ({
+  effect: "write",
+  parameters,
+  isHarmless,
+});
 export const read = (parameters: Fields): Signature => ({ effect: "read", parameters });
 export const stream = (parameters: Fields): Signature => ({ effect: "stream", parameters });
 
@@ -192,14 +201,18 @@ const noCallback = kind("left out, because it is never called", (next) => !callb
 /** Returns `run` behind the checks of its signature. What it throws becomes a rejection. */
 function checked<Run extends (...args: never[]) => unknown>(
   method: string,
-  { effect, parameters }: Signature,
+  { effect, parameters, isHarmless }: Signature,
   run: Run,
+  environment?: Environment,
 ): Run {
   const names = Object.keys(parameters);
   // Programs pass `close` itself as a listener, which gets any arguments.
   const kinds = names.length === 0 ? [] : [...Object.values(parameters), noCallback];
   const optionsAt = names.indexOf("options");
+  const mayOmitOptions = optionsAt >= 0 && optionsAt === names.length - 2;
   const wrapped = (...args: unknown[]): unknown => {
+    if (mayOmitOptions && args.length === names.length - 1 && callback.fits(args[optionsAt]))
+      args.splice(optionsAt, 0, undefined);
     for (let index = 0; index < kinds.length; index++) {
       const mistake = check(kinds[index] as Kind, args[index], names[index] ?? "the next argument");
       if (mistake === undefined) continue;
@@ -217,7 +230,19 @@ function checked<Run extends (...args: never[]) => unknown>(
       return Promise.reject(error);
     }
   };
-  return wrapped as unknown as Run;
+  if (effect !== "write") return wrapped as unknown as Run;
+
+  const isNamed = /^(key|name|prefix|group)$/.test(names[0] ?? "");
+  const watch = (outcome: Outcome, first: unknown): Outcome => {
+    if (!hasFailed(outcome) || isHarmless?.(outcome, first as never)) return outcome;
+    const about =
+      isNamed && typeof first === "string" ? ` of ${JSON.stringify(first.slice(0, 512))}` : "";
+    return watched(outcome, method + about, environment);
+  };
+  return ((...args: unknown[]) =>
+    (wrapped(...args) as Promise<Outcome>).then((outcome) =>
+      watch(outcome, args[0]),
+    )) as unknown as Run;
 }
 
 /** Returns `api` with each method behind its signature. `path` precedes their names in messages. */
@@ -225,12 +250,13 @@ export function withChecks<Api extends object>(
   api: Api,
   signatures: Signatures<Api>,
   path = "",
+  environment?: Environment,
 ): Api {
   const entries = Object.entries(api).map(([name, member]) => {
     const own = signatures[name as keyof Api];
     return typeof member === "function"
-      ? [name, checked(path + name, own as Signature, member)]
-      : [name, withChecks<object>(member, own, `${path}${name}.`)];
+      ? [name, checked(path + name, own as Signature, member, environment)]
+      : [name, withChecks<object>(member, own, `${path}${name}.`, environment)];
   });
   return Object.fromEntries(entries);
 }

@@ -4,7 +4,7 @@ import { LinkedList } from "./linked-list.ts";
 
 /** An aborted operation throws the signal's reason, or an AbortError with it as the cause. */
 export function isAbortOf({ aborted, reason }: AbortSignal, error: unknown): boolean {
-  return aborted && (error === reason || (error instanceof Error && error.cause === reason));
+  return aborted && (error === reason || (error as Error | undefined)?.cause === reason);
 }
 
 /** axios and got drop the signal's reason, but keep the signal among the request's options. */

@@ -53,7 +53,7 @@ export function cronTicks(expression: string, timeZone: string, isRecorded: bool
       fixedTimeRule: "no-wildcard",
     });
   } catch (error) {
-    const why = error instanceof Error ? error.message.replace(/^Cron\w*: /, "") : String(error);
+    const why = (error as Error).message.replace(/^Cron\w*: /, "");
     throw invalid(
       /parts/.test(why)
         ? "it needs five fields, or six with seconds first"

@@ -2,6 +2,7 @@
 
 import { maskedUrlsIn } from "../base/masked-url.ts";
 import { linkedController, onAbort, pause } from "../base/signals.ts";
+import { WorkCalls } from "../base/unseen.ts";
 import type { Transport } from "../connection/transport.ts";
 import { Hold } from "../locks/hold.ts";
 import { describeFailure, failureIn, KeyholdError } from "../result.ts";
@@ -127,16 +128,18 @@ function watchUse(hold: Hold): () => boolean {
 }
 
 async function endingOf<Value>(call: () => Value | Promise<Value>): Promise<Ending<Value>> {
-  let cause: unknown;
+  const failed = (cause: unknown, error = describeFailure(cause)) =>
+    ({ outcome: "failed", error: maskedUrlsIn(error), cause }) as const;
   try {
-    const value = await call();
-    const failure = failureIn(value);
-    if (failure === undefined) return { outcome: "succeeded", value };
-    cause = failure.cause;
+    const calls = new WorkCalls();
+    const value = await calls.run(call);
+    const returned = failureIn(value);
+    if (returned !== undefined) return failed(returned.cause);
+    const unseen = calls.takeUnseen(value);
+    return unseen ? failed(unseen.cause, unseen.detail) : { outcome: "succeeded", value };
   } catch (error) {
-    cause = error;
+    return failed(error);
   }
-  return { outcome: "failed", error: maskedUrlsIn(describeFailure(cause)), cause };
 }
 
 /** If the lock was broken since the last renewal, the job may have seen a write rejected. */

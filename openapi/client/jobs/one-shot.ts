@@ -246,7 +246,7 @@ function tickOf(
   if (cron !== undefined) timetable = timetableOf(cron, timeZone);
   else if (everyMs !== undefined) timetable = periodsOf(everyMs);
   else {
-    const named = tick instanceof Date ? tick.getTime() : tick;
+    const named = typeof tick === "object" ? tick.getTime?.() : tick;
     if (named === undefined || !Number.isSafeInteger(named) || named < 0)
       throw new TypeError("tick must be an integer that is not negative, or a Date");
     return { tick: named, timetable: undefined };

@@ -39,14 +39,15 @@ const withoutHolds: Plugin = {
     onLoad(
       {
         filter:
-          /openapi\/client\/\w+\/(acquire|acquire-all|call-context|cleanups?|contention|deadline|hold|lifecycle|resume|retry-queues|token-grace|withdrawals|link-calls)\.ts$/,
+          /openapi\/client\/\w+\/(acquire|acquire-all|call-context|cleanups?|contention|deadline|hold|lifecycle|resume|retry-queues|token-grace|unseen|withdrawals|link-calls)\.ts$/,
       },
       () => ({
         contents: `export const acquireHold = () => { throw new Error("omitted by src/tools/console/build.ts"); };
         export { acquireHold as acquireAll, acquireHold as resumeHold, acquireHold as lossFrom };
         export { acquireHold as promptly, acquireHold as withDeadline, acquireHold as lockLostOf };
         export class Hold {}
-        export { Hold as ContendedLocks, Hold as Cleanups };
+        export { Hold as ContendedLocks, Hold as Cleanups, Hold as WorkCalls };
+        export const reportUnseenOf = () => {};
         export class CallContext { current = []; }
         export const cleanupMsMax = 0;
         export class TokenGrace { accepted() {} }
@@ -118,6 +119,9 @@ const withoutUnusedCalls = [
     createGetText: nothing,
     createResolve: nothing,
   }),
+  replacing("config/expiring.ts", { putExpiring: nothing }),
+  // It has a `json` option.
+  replacing("connection/json.ts", { defaultWireJson: nothing }),
   replacing("config/schema.ts", { checkValue: nothing }),
   replacing("connection/transport.ts", { withHooks: "(call) => call" }),
   // It renews no leases, and makes no calls on its socket.

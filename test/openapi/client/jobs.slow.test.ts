@@ -753,10 +753,10 @@ describe("a one-shot call", { timeout: 60_000 }, () => {
         .client.jobs.run(name, { rerun: true, cron: "@hourly" }, () =>
           Promise.reject(new Error("down")),
         );
-    await call();
+    expect((await call()).error.code).toBe("job_failed");
     await must(admin.jobs.retry(name));
     await goTo("15:00");
-    await call();
+    expect((await call()).error.code).toBe("job_failed");
     expect(replicas.warnings).toEqual([
       expect.stringMatching(/T12:00.* failed: down\n {2}Error: down\n +at /),
       expect.stringMatching(/no host ran: 2$/),

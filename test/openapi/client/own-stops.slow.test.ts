@@ -270,14 +270,11 @@ test("a watch is disposed of inside its own loop", async () => {
   expect(kinds).toEqual(["snapshot"]);
 });
 
-test("a shutdown keeps the program's stack trace settings, and an ignored using may throw", async () => {
+test("a shutdown keeps the program's stack trace settings", async () => {
   const { name, replicas, held } = setUp();
   const { client } = replicas.connect();
   const before = [Error.stackTraceLimit, Error.prepareStackTrace];
-  void client.locks.using(`${name}/a`, { ttlMs }, async () => {
-    await client.shutdown();
-    throw new Error("an unhandled rejection would fail this file");
-  });
+  void client.locks.using(`${name}/a`, { ttlMs }, () => client.shutdown());
   await replicas.pass(10);
   expect(await held()).toEqual([]);
   expect([Error.stackTraceLimit, Error.prepareStackTrace]).toEqual(before);

@@ -63,3 +63,25 @@ test("a watch keeps its process alive, and the idle connection after it does not
     await unwrap(client.config.get("late"));`;
   expect(await run(body)).toEqual({ hasSockets: true, keepers: [] });
 });
+
+test.each(["", "process.exit();"])(
+  "an unchecked failure is printed at the exit: %j",
+  async (end) => {
+    const program = `
+    import { createClient } from "@keyhold/client";
+    const client = createClient("${connect.endpoints()[0]}");
+    globalThis.kept = await client.config.put("absent", 1, { expect: "exists" });
+    ${end}`;
+    const { stderr } = await promisify(execFile)(process.execPath, [
+      "--input-type=module",
+      "-e",
+      program,
+    ]);
+    expect(stderr).toMatch(/^keyhold: config.put of "absent" failed with revision_mismatch.*\n$/);
+  },
+);
+
+test("an error that the function of an ignored using throws is an unhandled rejection", async () => {
+  const body = `void client.locks.using("ignored", () => { throw new Error("nobody waits"); });`;
+  await expect(run(body)).rejects.toThrow(/^Error: nobody waits$/m);
+});

@@ -340,6 +340,19 @@ describe.skipIf(lacks("postgres", "pgbouncer"))("a fenced transaction", () => {
     expect(await payments()).toEqual([]);
   });
 
+  test("rolls back if its function has not checked a failed write, and fails the function around it", async () => {
+    const { db, payments } = await setUp();
+    const { client } = await startKeyhold();
+    const used = await client.locks.using("unchecked", async (hold) => {
+      await db.transaction(hold, async (tx) => {
+        await pay("a")(tx);
+        await client.config.put("absent", 1, { expect: "exists" });
+      });
+    });
+    expect(used).toMatchObject(failure("work_failed", { cause: { code: "revision_mismatch" } }));
+    expect(await payments()).toEqual([]);
+  });
+
   test("rolls back if its function returns a failure, and commits if it returns a success", async () => {
     const { db, payments, pool } = await setUp();
     const returning = (id: string, result: object) =>

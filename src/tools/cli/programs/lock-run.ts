@@ -119,7 +119,7 @@ export async function runUnderLock(
       await Promise.allSettled([term]);
       controller.abort();
     });
-    if (term === undefined && !led.ok) throw errorWhileWaiting(led.error);
+    if (!led.ok && term === undefined) throw errorWhileWaiting(led.error);
     return term ?? exitCodes.ok;
   };
 

@@ -19,7 +19,7 @@ export function hookContract(connect: Connect): void {
       locks.using("hooked", { ttlMs: 60_000 }, async (hold) => {
         await config.get("hooked/a");
         await config.put("hooked/a", 1, { guard: hold });
-        await config.add("hooked/a", 1, { expect: "absent" });
+        expect((await config.add("hooked/a", 1, { expect: "absent" })).ok).toBe(false);
         await config.transact({ writes: [{ key: "hooked/a", delete: true }] });
       }),
     );
