@@ -2,8 +2,8 @@
 // signatures.ts describes each call with the kinds in this file. A mistake, such as an unknown
 // option or a wrong type, fails the call before it sends anything.
 
-import { hasFailed, type Outcome, watched } from "../base/unseen.ts";
-import type { Environment } from "../environment.ts";
+import { currentRound, hasFailed, type Outcome, watched } from "../base/unseen.ts";
+import { type Environment, hostEnvironment } from "../environment.ts";
 import { invalidRequest } from "../errors.ts";
 import { err } from "../result.ts";
 
@@ -203,7 +203,7 @@ function checked<Run extends (...args: never[]) => unknown>(
   method: string,
   { effect, parameters, isHarmless }: Signature,
   run: Run,
-  environment?: Environment,
+  environment = hostEnvironment,
 ): Run {
   const names = Object.keys(parameters);
   // Programs pass `close` itself as a listener, which gets any arguments.
@@ -233,16 +233,17 @@ function checked<Run extends (...args: never[]) => unknown>(
   if (effect !== "write") return wrapped as unknown as Run;
 
   const isNamed = /^(key|name|prefix|group)$/.test(names[0] ?? "");
-  const watch = (outcome: Outcome, first: unknown): Outcome => {
-    if (!hasFailed(outcome) || isHarmless?.(outcome, first as never)) return outcome;
-    const about =
-      isNamed && typeof first === "string" ? ` of ${JSON.stringify(first.slice(0, 512))}` : "";
-    return watched(outcome, method + about, environment);
+  const watching = (...args: unknown[]): Promise<Outcome> => {
+    const [first] = args;
+    const round = currentRound();
+    return (wrapped(...args) as Promise<Outcome>).then((outcome) => {
+      if (!hasFailed(outcome) || isHarmless?.(outcome, first as never)) return outcome;
+      const about =
+        isNamed && typeof first === "string" ? ` of ${JSON.stringify(first.slice(0, 512))}` : "";
+      return watched(outcome, { name: method + about, round, environment });
+    });
   };
-  return ((...args: unknown[]) =>
-    (wrapped(...args) as Promise<Outcome>).then((outcome) =>
-      watch(outcome, args[0]),
-    )) as unknown as Run;
+  return watching as unknown as Run;
 }
 
 /** Returns `api` with each method behind its signature. `path` precedes their names in messages. */

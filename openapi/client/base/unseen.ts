@@ -5,7 +5,6 @@
 import { isPlainObject } from "../config/references.ts";
 import {
   type Environment,
-  hostEnvironment,
   idleClock,
   onProcessExit,
   sharedContextStorage,
@@ -20,11 +19,16 @@ export type Outcome = {
   readonly error?: { readonly code: string };
 };
 
-type Unseen = {
-  readonly outcome: Outcome;
+type Call = {
   /** The method and its key or name. */
-  readonly call: string;
+  readonly name: string;
+  /** The `currentRound` at its start. */
+  readonly round: number;
   readonly environment: Environment;
+};
+
+type Unseen = Call & {
+  readonly outcome: Outcome;
   /** The result that the program has. */
   readonly result: WeakRef<object>;
   readonly work: WorkCalls | undefined;
@@ -33,6 +37,13 @@ type Unseen = {
 
 export function hasFailed({ ok, value }: Outcome): boolean {
   return !ok || (typeof value === "object" && value !== null && isUnmetTransaction(value));
+}
+
+let failureCount = 0;
+
+/** The same for calls that start together, as in `Promise.all`, and higher after each failure. */
+export function currentRound(): number {
+  return failureCount;
 }
 
 const storage = sharedContextStorage<WorkCalls>("keyhold.workCalls.1");
@@ -60,7 +71,7 @@ export class WorkCalls {
     const failure = first && failureIn(first.outcome);
     if (first === undefined || failure === undefined) return undefined;
     first.forget();
-    const what = `the function did not check the result of ${first.call}, which failed`;
+    const what = `the function did not check the result of ${first.name}, which failed`;
     return { ...failure, detail: `${what}: ${describeFailure(failure.cause)}` };
   }
 }
@@ -80,25 +91,29 @@ const pending = new Set<Unseen>();
 let ignoreExit = (): void => {};
 
 const registry = new FinalizationRegistry<Unseen>((unseen) => {
-  if (unseen.work !== undefined) unseen.work.collected ??= unseen;
+  if (unseen.work?.unseen?.has(unseen)) unseen.work.collected ??= unseen;
   report(unseen);
 });
 
 /** Returns a copy of `outcome` that notes when one of its fields is read. */
-export function watched(outcome: Outcome, call: string, environment = hostEnvironment): Outcome {
+export function watched(outcome: Outcome, call: Call): Outcome {
+  failureCount += 1;
   const forget = () => {
     if (pending.delete(unseen) && pending.size === 0) ignoreExit();
     work?.unseen?.delete(unseen);
     registry.unregister(unseen);
   };
   const look = (): Outcome => {
+    // A check such as `every` stops at the first failure. The others of its round are only reported.
+    if (work?.unseen?.has(unseen))
+      for (const other of work.unseen) if (other.round === call.round) work.unseen.delete(other);
     forget();
     return outcome;
   };
   // A closure here must not hold the result, or it would never be collected.
   const result = viewOf(outcome, look);
   const work = storage?.getStore();
-  const unseen: Unseen = { outcome, call, environment, result: new WeakRef(result), work, forget };
+  const unseen: Unseen = { ...call, outcome, result: new WeakRef(result), work, forget };
   if (pending.size === 0) ignoreExit = onProcessExit(reportUnseenAtExit);
   pending.add(unseen);
   if (work !== undefined) work.unseen = (work.unseen ?? new Set<Unseen>()).add(unseen);
@@ -130,6 +145,6 @@ function report(unseen: Unseen): void {
   unseen.forget();
   const why = unseen.outcome.error?.code ?? "an unmet condition";
   unseen.environment.warn?.(
-    `${unseen.call} failed with ${why}, and its result was not checked. Read its "ok", or pass it to unwrap.`,
+    `${unseen.name} failed with ${why}, and its result was not checked. Read its "ok", or pass it to unwrap.`,
   );
 }

@@ -6,7 +6,13 @@ import { WorkCalls } from "../base/unseen.ts";
 import type { Transport } from "../connection/transport.ts";
 import { Hold } from "../locks/hold.ts";
 import { describeFailure, failureIn, KeyholdError } from "../result.ts";
-import { type JobContext, type JobFunction, type JobOptions, supervised } from "./options.ts";
+import {
+  dropsValue,
+  type JobContext,
+  type JobFunction,
+  type JobOptions,
+  supervised,
+} from "./options.ts";
 
 export type Ending<Value> =
   | { readonly outcome: "succeeded"; readonly value: Value }
@@ -78,7 +84,7 @@ export async function invoke<Value>(
     const abandon = () => stopped.aborted || resolve(undefined);
     onAbort(stop.signal, () => void pause(clock, graceMs, settled.signal, stopped).then(abandon));
   });
-  const ending = await Promise.race([endingOf(() => job(hold, context)), abandoned]);
+  const ending = await Promise.race([endingOf(() => job(hold, context), options), abandoned]);
   settled.abort();
   const hasUsedHold = stopWatching();
   const forcedDuringRun = forced;
@@ -127,7 +133,10 @@ function watchUse(hold: Hold): () => boolean {
   };
 }
 
-async function endingOf<Value>(call: () => Value | Promise<Value>): Promise<Ending<Value>> {
+async function endingOf<Value>(
+  call: () => Value | Promise<Value>,
+  options: JobOptions,
+): Promise<Ending<Value>> {
   const failed = (cause: unknown, error = describeFailure(cause)) =>
     ({ outcome: "failed", error: maskedUrlsIn(error), cause }) as const;
   try {
@@ -135,7 +144,7 @@ async function endingOf<Value>(call: () => Value | Promise<Value>): Promise<Endi
     const value = await calls.run(call);
     const returned = failureIn(value);
     if (returned !== undefined) return failed(returned.cause);
-    const unseen = calls.takeUnseen(value);
+    const unseen = calls.takeUnseen(dropsValue in options ? undefined : value);
     return unseen ? failed(unseen.cause, unseen.detail) : { outcome: "succeeded", value };
   } catch (error) {
     return failed(error);

@@ -16,6 +16,9 @@ export const repeatChoice =
  */
 export const supervised = Symbol("supervised");
 
+/** An option of a schedule without `onRun`: nobody receives what its job returns. */
+export const dropsValue = Symbol("dropsValue");
+
 /** What a job is told about its run. */
 export type JobContext = {
   /**

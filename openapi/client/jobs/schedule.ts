@@ -10,13 +10,14 @@ import { linkedController, pause } from "../base/signals.ts";
 import { momentOf, testedSchedules } from "../environment.ts";
 import { logTextOf } from "./failure-text.ts";
 import { JobFollower, pollPauseMs, skewPauseMs } from "./follower.ts";
-import type {
-  JobError,
-  JobFunction,
-  JobOptions,
-  JobSchedule,
-  JobScheduleOptions,
-  JobSuccess,
+import {
+  dropsValue,
+  type JobError,
+  type JobFunction,
+  type JobOptions,
+  type JobSchedule,
+  type JobScheduleOptions,
+  type JobSuccess,
 } from "./options.ts";
 import { isInPause, pauseTextOf } from "./pauses.ts";
 import { briefHoldMs, type JobParts, JobRunner, type TickOutcome } from "./runner.ts";
@@ -48,7 +49,8 @@ export function schedule<Value>(
   job: JobFunction<Value>,
 ): JobSchedule {
   const timetable = timetableOf(options.cron, options.timeZone);
-  const runner = new JobRunner(parts, { name, options: withValidOwner(options), timetable, job });
+  const runOptions = { ...withValidOwner(options), ...(!options.onRun && { [dropsValue]: true }) };
+  const runner = new JobRunner(parts, { name, options: runOptions, timetable, job });
   const { controller, unlink } = linkedController([parts.transport.closed, options.signal]);
   const follower = new JobFollower(parts.transport, name);
   const scheduler = new Scheduler({

@@ -116,6 +116,33 @@ describe("a function that the SDK runs", () => {
     expect(await close()).toEqual([expect.stringContaining('"y"')]);
   });
 
+  test("succeeds if it checks the first failure of calls that it started together", async () => {
+    const { client, failingPut, close } = connect();
+    const work = async () => (await Promise.all(["x", "y"].map(failingPut))).every(({ ok }) => ok);
+    expect(await must(client.locks.using("one", work))).toBe(false);
+    expect(await close()).toEqual([expect.stringContaining('"y"')]);
+  });
+
+  test("fails if it checks only a later failure", async () => {
+    const { client, failingPut } = connect();
+    const { error } = await client.locks.using("one", async () => {
+      await failingPut("x");
+      return (await failingPut("y")).ok;
+    });
+    expect(error.detail).toContain('"x"');
+  });
+
+  test("cannot pass a failure on from a schedule without onRun", async () => {
+    const { client, failingPut } = connect();
+    const { promise, resolve: onError } = Promise.withResolvers();
+    const options = { cron: "* * * * * *", rerun: false, onError };
+    const schedule = client.jobs.schedule("settled", options, () =>
+      Promise.allSettled([failingPut()]),
+    );
+    expect(await promise).toMatchObject({ code: "job_failed" });
+    await schedule.stop();
+  });
+
   test("does not fail for a call that another function has made meanwhile", async () => {
     const { client, failingPut } = connect();
     const [begun, failed] = [Promise.withResolvers(), Promise.withResolvers()];
