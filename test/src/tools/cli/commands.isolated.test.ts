@@ -402,6 +402,20 @@ test("context use fails if KEYHOLD_CONTEXT would overrule it", async () => {
   expect((await context("staging", "use", "staging")).status).toBe(0);
 });
 
+test.each(["table", "json", "jsonl", "yaml"])(
+  "context ls -o %s shows no password",
+  async (format) => {
+    const context = (...args: string[]) => {
+      vi.stubEnv("XDG_CONFIG_HOME", join(directory, "masked"));
+      return keyhold("context", ...args);
+    };
+    await context("set", "gateway", "https://ann:hunter2@127.0.0.1:1,http://127.0.0.1:2");
+    const { stdout } = await context("ls", "-o", format);
+    expect(stdout).toMatch(/https:\/\/\*\*\*@127.0.0.1:1.*http:\/\/127.0.0.1:2/s);
+    expect(stdout).not.toContain("hunter2");
+  },
+);
+
 test("an export has the same values in YAML 1.1 and 1.2", async () => {
   const value = { on: ["no", "Off", "y", "12:30", "1_000", "0b1", "2024-01-02", "0o7", true, 5] };
   await must(client.config.put("dialects/a", value));
