@@ -3,7 +3,7 @@
  * its files and its outgoing requests for them. A new subcommand fails the first test until it has a
  * line in one of the tables.
  */
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
@@ -575,6 +575,43 @@ test("render keeps the mode of an existing file, unless --mode is given", async 
     await start(line + flags).ended();
     expect(statSync(join(home, "out")).mode & 0o777).toBe(mode);
   }
+});
+
+test("render writes a secret into a file that every user can read only with --mode", async () => {
+  const { p, home, file, start } = await seeded();
+  const out = join(home, "out");
+  writeFileSync(out, "");
+  chmodSync(out, 0o644);
+  const render = (key: string, flags = "-o out") =>
+    start(`render ${file("t", `{{ ${p}${key} }}`)} --once ${flags}`).ended();
+  expect((await render("plain")).status).toBe(0);
+  const plain = readFileSync(out, "utf8");
+  expect(await render("secret/password")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("every user can read out"),
+  });
+  expect([readFileSync(out, "utf8"), statSync(out).mode & 0o777]).toEqual([plain, 0o644]);
+
+  expect((await render("secret/password", "-o /dev/null")).status).toBe(0);
+  expect((await render("secret/password", "-o out --mode 644")).status).toBe(0);
+  chmodSync(out, 0o640);
+  expect((await render("secret/password")).status).toBe(0);
+  expect(readFileSync(out, "utf8")).toContain(mark);
+});
+
+test("a running render keeps a secret out of a readable file, and writes the next plain value", async () => {
+  const { p, home, file, start } = await seeded();
+  const out = join(home, "out");
+  writeFileSync(out, "");
+  chmodSync(out, 0o644);
+  unwrap(await client.config.put(`${p}plain`, "first"));
+  const running = start(`render ${file("t", `{{ ${p}plain }}`)} -o out`);
+  await until(() => readFileSync(out, "utf8") === "first");
+  unwrap(await client.config.put(`${p}plain`, { $ref: `keyhold:${p}secret/password` }));
+  await until(() => running.stderr.includes("Leaving out unchanged: every user can read out"));
+  expect(readFileSync(out, "utf8")).toBe("first");
+  unwrap(await client.config.put(`${p}plain`, "last"));
+  await until(() => readFileSync(out, "utf8") === "last");
 });
 
 test("only its owner can read a snapshot", async () => {
