@@ -34,7 +34,11 @@ export type ListedConnection = {
   readonly number: number;
   readonly connectedAtMs: number;
   /** Set once the connection has ended. */
-  readonly departure?: { readonly atMs: number; readonly closed: boolean };
+  readonly departure?: {
+    readonly atMs: number;
+    readonly closed: boolean;
+    readonly retrying?: true;
+  };
 };
 
 type Listing = {
@@ -70,12 +74,16 @@ export function introductionIn(text: unknown): Introduction {
 
 export const clientHeader = "keyhold-client";
 
+/** Several retries of a watch, because a load balancer sends only some of them to this node. */
+const retryingMs = 15_000;
+
 type Clock = { wallTimeMs(): number; monotonicMs(): number };
 
 export class ConnectedClients {
   readonly #clock: Clock;
   readonly #departures: Departures<ListedConnection>;
   readonly #open = new Set<ListedConnection>();
+  readonly #retriedAtMs = new WeakMap<ListedConnection, number>();
   #lastNumber = 0;
 
   constructor(clock: Clock) {
@@ -84,7 +92,22 @@ export class ConnectedClients {
   }
 
   get departed(): readonly ListedConnection[] {
-    return this.#departures.all;
+    const sinceMs = this.#clock.monotonicMs() - retryingMs;
+    return this.#departures.all.map((row) =>
+      row.departure && (this.#retriedAtMs.get(row) ?? sinceMs) > sinceMs
+        ? { ...row, departure: { ...row.departure, retrying: true } }
+        : row,
+    );
+  }
+
+  /**
+   * A client that is denied a reporting watch still runs, so it stays listed as vanished. One that never
+   * had access gets no row, or else any principal could hold up the deployments of any prefix.
+   */
+  noteRetry({ id }: Introduction): void {
+    if (id === null) return;
+    for (const row of this.#departures.renew(({ connection }) => connection.introduction.id === id))
+      this.#retriedAtMs.set(row, this.#clock.monotonicMs());
   }
 
   get all(): ReadonlySet<ListedConnection> {

@@ -111,6 +111,14 @@ export class Departures<Listed> {
     this.#trim();
   }
 
+  /** Keeps the lost clients that match for the whole time again, and returns them. */
+  renew(matches: (listed: Listed) => boolean): readonly Listed[] {
+    this.#trim();
+    const renewed = [...this.#lost.keys()].filter(matches);
+    for (const listed of renewed) if (this.#lost.delete(listed)) this.add(listed, false);
+    return renewed;
+  }
+
   #trim(): void {
     const nowMs = this.#monotonicMs();
     for (const kept of [this.#closed, this.#lost])

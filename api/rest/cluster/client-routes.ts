@@ -36,6 +36,7 @@ type Listing = {
 
 /** The rows of one member. Unless `end` is null, it has more rows after that position. */
 type Part = { readonly items: readonly Row[]; readonly end: string | null };
+type MemberPart = Part & { readonly replicating?: readonly string[] };
 type Missing = Schemas["ClientPage"]["missing"][number];
 
 export function bindClientRoute(router: Router, context: WatchContext): void {
@@ -85,10 +86,18 @@ async function listClients(
       .filter(({ id }) => id !== nodeId)
       .map((member) => listMember(member, { listing, exchange }, context)),
   ]);
-  const { items, end } = merged(
-    answers.flatMap((answer) => (answer.ok ? [answer.value] : [])),
-    listing.limit,
-  );
+  const parts: MemberPart[] = answers.flatMap((answer) => (answer.ok ? [answer.value] : []));
+  const { items, end } = merged(parts, listing.limit);
+  // Only the leader knows which members respond to it. A learner has no clients before it has joined.
+  const { members, leaderId } = service.status();
+  const replicating = members
+    .filter(
+      ({ id, isResponding, version }) =>
+        (id === leaderId && query.local !== true) ||
+        (isResponding && version !== null) ||
+        parts.some((part) => part.replicating?.includes(id)),
+    )
+    .map(({ id }) => id);
   return json({
     storeId,
     node: nodeId,
@@ -97,6 +106,7 @@ async function listClients(
     departed: items.filter(({ departure }) => departure !== undefined),
     cursor: end && encodeCursor("listClients", { after: end, revision: toRevision(revision) }),
     missing: answers.flatMap((answer) => (answer.ok ? [] : [answer.error])),
+    replicating,
   });
 }
 
@@ -196,7 +206,7 @@ async function listMember(
   { id: node, address, kind, version }: MemberStatus,
   { listing, exchange }: { readonly listing: Listing; readonly exchange: Exchange<"listClients"> },
   context: WatchContext,
-): Promise<Result<Part, Missing>> {
+): Promise<Result<MemberPart, Missing>> {
   const unreachable = err({ node, reason: "unreachable" } as const);
   // A learner's address is unverified until it has joined, so no token is sent there.
   if (kind === "learner" && version === null) return unreachable;
@@ -230,7 +240,7 @@ async function listMember(
   if (!cursor.ok) return unreachable;
   const rows = [...page.value.items, ...page.value.departed];
   const items = rows.flatMap((row) => listing.viewer.narrow(row));
-  return ok({ items, end: cursor.value?.after ?? null });
+  return ok({ items, end: cursor.value?.after ?? null, replicating: page.value.replicating ?? [] });
 }
 
 function parsed(text: string): Readonly<Record<string, unknown>> | undefined {

@@ -269,6 +269,8 @@ export type MemberStatus = {
   readonly lagEntries: number | null;
   /** Whether the member stores entries too late for a quorum to rely on it. Null except on the leader. */
   readonly isLagging: boolean | null;
+  /** Whether the member has responded within an election timeout. False except on the leader. */
+  readonly isResponding: boolean;
   /** The newest cluster version that the member supports, or null until it has published one. */
   readonly version: number | null;
 };

@@ -107,6 +107,7 @@ function memberStatus(
     matchIndex: progress?.matchIndex ?? null,
     lagEntries: progress === undefined ? null : lastIndex - progress.matchIndex,
     isLagging: progress === undefined ? null : isLagging(progress, raft.options),
+    isResponding: (progress?.silentTicks ?? Infinity) <= raft.options.electionTicks,
     // An initial member's version is 0 until it publishes one.
     version: tables.get("nodes", id)?.version || null,
   };

@@ -20,7 +20,8 @@ export function unreplaced(clients: readonly ConnectedClient[]): readonly Connec
   for (const needsSameName of [true, false])
     for (const old of left)
       for (const next of free) {
-        if (next.startedAtMs <= newAfterMs(old)) break;
+        // A client that still retries has not made way for another.
+        if (old.departure?.retrying || next.startedAtMs <= newAfterMs(old)) break;
         // One that has closed in turn holds the place only through a successor of its own.
         if (next.departure?.closed && left.has(next)) continue;
         if ((needsSameName && next.name !== old.name) || !watchesAsMuch(next, old)) continue;

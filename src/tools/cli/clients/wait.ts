@@ -16,12 +16,12 @@ import { unreplaced } from "./replacements.ts";
 /** `disconnected`: it has vanished without closing, and has not reported again on any node. */
 export type AwaitedClient = ConnectedClient & { readonly disconnected?: true };
 
-export type Progress = Omit<ClientList, "items" | "departed"> & {
+export type Progress = Omit<ClientList, "items" | "departed" | "replicating"> & {
   /** One for each client, the most urgent first. */
   readonly items: readonly AwaitedClient[];
   /**
-   * `unlisted`: the listed clients are current, but those of a silent member have not had the time
-   * to appear on another node.
+   * `unlisted`: the listed clients are current, but a member has not listed its own. It still
+   * replicates, or its clients have not had the time to appear on another node.
    */
   readonly result: "current" | "rejected" | "behind" | "no_reports" | "unlisted";
 };
@@ -39,11 +39,20 @@ export class ClientTracker {
   readonly #reporting = new Map<string, ConnectedClient>();
   /** The earliest start of each client. One that does not send its age seems new when it reconnects. */
   readonly #startsMs = new Map<string, number>();
-  #hasUnlisted: boolean | undefined;
+  /** The members that were missing from every list. */
+  #unlisted: readonly string[] | undefined;
+  /** When their clients have had the time to move. */
+  #movedAtMs = 0;
 
   /** `elapsedMs` is the time from the first list to the request for this one. */
-  update({ departed, ...list }: ClientList, elapsedMs: number): Progress {
-    this.#hasUnlisted ??= list.missing.length > 0;
+  update({ departed, replicating = [], ...list }: ClientList, elapsedMs: number): Progress {
+    const isFirst = this.#unlisted === undefined;
+    const missing = list.missing.map(({ node }) => node);
+    this.#unlisted = missing.filter((node) => this.#unlisted?.includes(node) ?? true);
+    // The clients of a member that replicates have no reason to leave it.
+    if (this.#unlisted.some((node) => isFirst || replicating.includes(node)))
+      this.#movedAtMs = elapsedMs + moveMs;
+
     for (const client of [...list.items, ...departed])
       this.#startsMs.set(client.id, this.#startOf(client));
 
@@ -56,6 +65,8 @@ export class ClientTracker {
     for (const client of departed)
       if (client.connectedAtMs >= (this.#reporting.get(client.id)?.connectedAtMs ?? 0))
         this.#reporting.set(client.id, client);
+    // Each retry of a client that may read only a part of its prefix ends as a closed connection.
+    for (const one of departed) if (one.departure?.retrying) this.#reporting.set(one.id, one);
 
     const listed = distinctClients(list);
     for (const client of listed) {
@@ -75,7 +86,13 @@ export class ClientTracker {
       ...present.map(
         (one): AwaitedClient => (isUnconfirmed(one) ? { ...one, state: "behind" } : one),
       ),
-      ...lost.map((one): AwaitedClient => ({ ...one, state: "behind", disconnected: true })),
+      ...lost.map(
+        (one): AwaitedClient => ({
+          ...one,
+          state: "behind",
+          ...(!one.departure?.retrying && { disconnected: true }),
+        }),
+      ),
       ...listed.filter(({ id, state }) => state === "unknown" && !awaited.has(id)),
     ].sort(byUrgency);
     return { ...list, items, result: this.#resultOf(items[0], elapsedMs) };
@@ -95,7 +112,7 @@ export class ClientTracker {
   #resultOf(mostUrgent: ConnectedClient | undefined, elapsedMs: number): Progress["result"] {
     const state = mostUrgent?.state ?? "unknown";
     if (state === "unknown") return "no_reports";
-    return state === "current" && this.#hasUnlisted && elapsedMs < moveMs ? "unlisted" : state;
+    return state === "current" && elapsedMs < this.#movedAtMs ? "unlisted" : state;
   }
 }
 

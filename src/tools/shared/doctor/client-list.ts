@@ -10,7 +10,7 @@ import { ok, type Result } from "../../../core/base/result.ts";
 
 export type ClientList = Pick<
   ClientPage,
-  "storeId" | "revision" | "items" | "missing" | "departed"
+  "storeId" | "revision" | "items" | "missing" | "departed" | "replicating"
 >;
 export type ClientState = ConnectedClient["state"];
 export type MissingMember = ClientPage["missing"][number];
@@ -34,6 +34,7 @@ export async function listClients(
   const items: ConnectedClient[] = [];
   const departed: ConnectedClient[] = [];
   const missing = new Map<string, MissingMember>();
+  const replicating = new Set<string>();
   let position = { storeId: "", revision: 0 };
   for await (const page of pagesOf((next) =>
     cluster.clients({ ...filter, limit: 1_000, ...next }),
@@ -43,12 +44,14 @@ export async function listClients(
     items.push(...page.value.items);
     departed.push(...page.value.departed);
     for (const member of page.value.missing) missing.set(member.node, member);
+    for (const node of page.value.replicating ?? []) replicating.add(node);
   }
   return ok({
     ...position,
     items: items.sort(byUrgency),
     departed,
     missing: [...missing.values()],
+    replicating: [...replicating],
   });
 }
 

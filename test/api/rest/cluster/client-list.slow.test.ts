@@ -246,6 +246,43 @@ describe("a reporting client that has left", () => {
     expect((await page())["departed"]).toEqual([]);
   });
 
+  test.each([
+    ["all of its permission", "other/"],
+    ["a part of its permission", "shop/eu/"],
+  ])("stays listed while it retries, after it has lost %s", async (_, prefix) => {
+    let nowMs = 0;
+    const { api, admin, connect, page, principal } = await start({ monotonicMs: () => nowMs });
+    const token = await principal([reads("shop/")], "cart");
+    const { socket } = await connect(shop, { client: "id=cart", token });
+    const crashed = await connect(shop, { client: "id=crashed" });
+    crashed.socket.socket.io.engine.close();
+    await send(api, "PUT", "/v1/identity/roles/cart", {
+      headers: { authorization: `Bearer ${admin}` },
+      body: { grants: [reads(prefix)] },
+    });
+    await socket.until(() => socket.of("watch:error").length === 1);
+    socket.socket.disconnect();
+    const lost = async () =>
+      (await page("prefix=shop/"))["departed"]
+        .filter(({ departure }) => !departure.closed)
+        .map(({ id, departure }) => [id, departure.retrying]);
+    await eventually(async () => expect(await lost()).toHaveLength(2));
+
+    // The SDK connects anew for each retry.
+    const request = { watchId: "w", targets: [{ kind: "config", prefix: "shop/" }], from: "now" };
+    for (const id of ["cart", "cart", "stranger"]) {
+      nowMs += id === "cart" ? 40_000 : 0;
+      const retry = await connect([], { client: `id=${id}`, token });
+      await retry.socket.ask("watch:open", { ...request, reports: true });
+      retry.socket.socket.disconnect();
+    }
+    expect(await lost()).toEqual([["cart", true]]);
+    nowMs += 15_000;
+    expect(await lost()).toEqual([["cart", undefined]]);
+    nowMs += 45_000;
+    expect(await lost()).toEqual([]);
+  });
+
   test("has not closed if the node had ended its watch", async () => {
     const { connect, page } = await start();
     const { socket } = await connect(shop);

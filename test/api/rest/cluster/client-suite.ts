@@ -17,6 +17,7 @@ export function describeClients(api: () => TestApi): void {
       departed: [],
       cursor: null,
       missing: [],
+      replicating: ["n1"],
     });
   });
 

@@ -59,7 +59,10 @@ test.each(["permission", "token"])(
     await until(() => [env, render].every(({ stderr }) => stderr.includes("The watch failed")));
     unwrap(await client.config.put(`${prefix}port`, 2));
     await until(() => healthy.stdout.endsWith("2\n"));
-    expect((await wait("3s")).status).toBe(124);
+    expect(await wait("3s")).toMatchObject({
+      status: 124,
+      stderr: expect.stringContaining(name === "token" ? "" : "2 clients have lost the permission"),
+    });
 
     if (name === "token") writeFileSync(tokenFile, await api.principal(grants));
     else unwrap(await client.identity.putRole(name, grants));

@@ -108,6 +108,27 @@ test("the client of a silent member is in no list at first, and has the change w
   expect(hidden.value).toEqual({ size: 2 });
 });
 
+test("a member that replicates fails the wait while it cannot be asked, on any node, until it is down", async () => {
+  await using cluster = await TestCluster.start({ steady: true });
+  const leader = await cluster.leader();
+  const [follower, hidden] = cluster.nodes.filter((node) => node !== leader);
+  const client = createClient({ endpoints: [leader.apiUrl], requestTimeoutMs: 60_000 });
+  onTestFinished(() => client.close());
+  const [port] = await freePorts(1);
+  await unwrap(client.cluster.update(hidden.id, { apiUrl: `http://127.0.0.1:${port}` }));
+  await liveNumbers(on(cluster, leader, "near"), "shop/");
+  await put([leader.apiUrl], 2);
+  const waits = [leader, follower].map(({ apiUrl }) => wait([apiUrl], "12s").ended());
+  for (const ended of await Promise.all(waits))
+    expect(ended).toMatchObject({
+      status: 124,
+      stderr: expect.stringMatching(`${hidden.id} did not respond[^]*reach its API URL`),
+    });
+
+  await hidden.kill();
+  expect((await wait([follower.apiUrl]).ended()).status).toBe(0);
+});
+
 test.skipIf(lacks("haproxy"))(
   "behind a load balancer, the wait sees the clients of all nodes, also while one restarts",
   async () => {

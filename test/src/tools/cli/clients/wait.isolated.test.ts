@@ -61,11 +61,24 @@ describe("from one list to the next", () => {
     ]).toEqual(results);
   });
 
+  test("a member that replicates is awaited until its clients have had the time to leave it", () => {
+    const tracker = new ClientTracker();
+    const missing = [{ node: "n2", reason: "unreachable" }];
+    const resultAt = (elapsedMs: number, ...replicating: string[]) =>
+      tracker.update(page([a], { missing, replicating }), elapsedMs).result;
+    expect([
+      resultAt(0, "n1", "n2"),
+      resultAt(60_000, "n1", "n2"),
+      resultAt(67_999, "n1"),
+      resultAt(68_000, "n1"),
+    ]).toEqual(["unlisted", "unlisted", "unlisted", "current"]);
+  });
+
   test("a member that goes silent after its clients were listed delays nothing", () => {
     const tracker = new ClientTracker();
     tracker.update(page([behind]), 0);
     const missing = [{ node: "n1", reason: "unreachable" }];
-    expect(tracker.update(page([b], { missing }), 1).result).toBe("current");
+    expect(tracker.update(page([b], { missing, replicating: ["n1"] }), 1).result).toBe("current");
   });
 });
 
@@ -123,6 +136,16 @@ describe("a client that has left", () => {
     ],
   ])("is awaited if the other client %s", (_, items, departed) => {
     expect(awaited(items, departed)).toEqual(["old"]);
+  });
+
+  test.each([
+    ["another has started", [started("new", 61)], []],
+    ["it has closed a later connection", [other], [left(started("old", 61), 61, true)]],
+  ])("is awaited while it retries without its permission, although %s", (_, items, later) => {
+    const retrying = { ...lost, departure: { ...lost.departure, retrying: true } };
+    const tracker = new ClientTracker();
+    expect(awaited(items, [retrying, ...later], tracker)).toEqual(["old"]);
+    expect(awaited(items, [lost, ...later], tracker)).toEqual([]);
   });
 
   test("is still awaited after its node has forgotten it", () => {
