@@ -105,8 +105,9 @@ function Comparison(props: {
   useEffect(() => void differences(source, target).then(setFound), []);
   if (found === undefined) return <Loading />;
   if (!found.ok) return <Problem text={found.error} />;
-  const { changes, equal } = found.value;
-  if (changes.length === 0) return <Empty>The two prefixes are equal.</Empty>;
+  const { changes, equal, leased } = found.value;
+  const skipped = leased === 0 ? "" : `, apart from ${counted(leased, "source key")} on a lease`;
+  if (changes.length === 0) return <Empty>The two prefixes are equal{skipped}.</Empty>;
   const toggle = (change: Change) => {
     const next = new Set(chosen);
     if (!next.delete(change)) next.add(change);
@@ -118,6 +119,7 @@ function Comparison(props: {
     <>
       <div class="notice">
         {counted(changes.length, "difference")}, {counted(equal, "equal key")}
+        {skipped}
         <button
           type="button"
           onClick={() =>
@@ -239,9 +241,13 @@ function Difference(props: {
 
 /**
  * The changes that would make the target equal to the source, and the number of keys that are equal
- * already.
+ * already. `leased` counts the source's keys on a lease, which are not compared.
  */
-export type Differences = { readonly changes: readonly Change[]; readonly equal: number };
+export type Differences = {
+  readonly changes: readonly Change[];
+  readonly equal: number;
+  readonly leased: number;
+};
 
 /** Compares two prefixes at one revision. */
 export async function differences(
@@ -264,11 +270,16 @@ export async function differences(
       { ...item, value: withMovedReferences(item.value, { source, target }) },
     ]),
   );
+  const current = new Map(to.value.items.map((item) => [item.key, item]));
+  // The copy of a key on a lease would never expire.
+  for (const [key, { leaseId }] of entries)
+    if (leaseId !== null) for (const side of [entries, current]) side.delete(key);
   const { steps } = planOf(
     { entries, isSameValue: isSameAsShown, prunePrefix: target, prunesLeased: true },
-    new Map(to.value.items.map((item) => [item.key, item])),
+    current,
   );
   return ok({
+    leased: from.value.items.length - entries.size,
     changes: steps.slice().sort((a, b) => (a.key < b.key ? -1 : 1)),
     equal: entries.size - steps.filter(({ after }) => after !== undefined).length,
   });

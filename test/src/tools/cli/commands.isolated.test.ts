@@ -39,14 +39,23 @@ async function instant(): Promise<string> {
   return new Date(nowMs).toISOString();
 }
 
-test("cp says that the copy of a key with a lease does not expire", async () => {
+test("cp skips the keys on a lease, and fails if there are no others", async () => {
   const { leaseId } = await must(client.leases.grant({ ttlMs: 600_000 }));
-  await must(client.config.put("leased/a", 1, { leaseId }));
-  expect(await keyhold("cp", "leased/a", "leased/b")).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining("do not expire"),
+  await must(client.config.put("leased/a/brief", 1, { leaseId }));
+  await must(client.config.put("leased/a/lasting", 2));
+  await must(client.config.put("leased/b/brief", 3));
+  expect(await keyhold("cp", "leased/a/brief", "leased/b/one")).toMatchObject({
+    status: 4,
+    stderr: expect.stringContaining("cp skips keys on a lease, such as leased/a/brief"),
   });
-  expect(await must(client.config.get("leased/b"))).toMatchObject({ leaseId: null });
+  expect(await keyhold("cp", "leased/a/", "leased/b/")).toMatchObject({
+    status: 0,
+    stderr: "Skipped keys on a lease: leased/a/brief.",
+  });
+  expect(await valuesUnder("leased/b/")).toEqual({ "leased/b/brief": 3, "leased/b/lasting": 2 });
+  expect(
+    await keyhold("cp", "leased/a/", "leased/c/", "--exclude", "leased/a/brief"),
+  ).toMatchObject({ status: 0, stderr: expect.not.stringContaining("lease:") });
 });
 
 test("cp of a prefix moves the references that point into it, and no others", async () => {

@@ -69,7 +69,8 @@ test.each([
     const folder = `f${++folders}/`;
     const key = `${folder}k`;
     const revision = await put(key, 1);
-    await Promise.all([put(key, 2, options), put(`${folder}j`, 2, options)]);
+    const source = command.startsWith("cp") ? {} : options;
+    await Promise.all([put(key, 2, options), put(`${folder}j`, 2, source)]);
     if (/raise|promote|abort/.test(command)) await run(`rollout start ${key} 3 --steps 5`);
     vi.stubEnv("VISUAL", "echo 3 >");
     const { status, stderr } = await run(
