@@ -63,6 +63,10 @@ const versionLikeNumber = /^[1-9]\d*\.[1-9]\d?0$/;
 export function typedArgument(text: string): Result<Typed, string> {
   const intact = intactArgument(text);
   if (!intact.ok) return intact;
+  if (/^\s*-?[1-9]\d*\s*$/.test(text) && !Number.isSafeInteger(Number(text)))
+    return err(
+      `the value may be an ID or a number, and JavaScript would round the number. Write an ID as a JSON string, such as '"123"', or use \`put --string\`. For a number, use \`put --type application/json\``,
+    );
   const isHash = hashLikeNumber.test(text) && !/^0\d/.test(text);
   if (!isHash && !versionLikeNumber.test(text)) return jsonOrString(text);
   const number = isHash ? "with e+ for its exponent" : "without its last zero";

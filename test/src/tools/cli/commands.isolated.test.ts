@@ -362,6 +362,7 @@ test("an argument that would be altered is not written, and its explicit forms a
   await must(client.config.put("meant/a", { old: 1 }));
   for (const [name, ...args] of [
     ["put", "meant/a", "1234e56"],
+    ["put", "meant/a", "1234567890123456789"],
     ["put", "meant/a", "K\uFFFDln", "--string"],
     ["patch", "meant/a", '"{}"'],
     ["patch", "meant/a", '{"city":"K\uFFFDln"}'],

@@ -167,7 +167,7 @@ test("put and del have the same results with two guards as with one", async () =
       "put k 2 --lease 999",
       "put k 2 --if-revision 1",
       "put k text --type text/plain --ttl 1h",
-      "put k 12345678901234567890",
+      "put k 12345678901234567890 --type application/json",
       "del k --if-revision 1",
       "del k -o json",
       "del k",

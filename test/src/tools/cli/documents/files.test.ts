@@ -42,6 +42,10 @@ describe("a value on the command line", () => {
     ['"1234e56"', "1234e56"],
     ["0234e56", "0234e56"],
     ["1.10.2", "1.10.2"],
+    ["9007199254740991", 9007199254740991],
+    ['"1234567890123456789"', "1234567890123456789"],
+    ["01234567890123456789", "01234567890123456789"],
+    ["0.1234567890123456789", new ExactNumber("0.1234567890123456789")],
   ])("%s", (text, value) => {
     expect(typedArgument(text)).toEqual({ ok: true, value: { value } });
   });
@@ -59,6 +63,8 @@ describe("a value on the command line", () => {
   test.each([
     ["1234e56", "or the number with e+ for its exponent"],
     ["3.10", "or the number without its last zero"],
+    ["9007199254740992", "may be an ID or a number"],
+    ["-1234567890123456789", "may be an ID or a number"],
     ["K\uFFFDln", "is not UTF-8"],
   ])("%s is rejected", (text, cause) => {
     expect(typedArgument(text).error).toContain(cause);
