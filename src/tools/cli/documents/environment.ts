@@ -97,7 +97,8 @@ function variablesOf(layer: readonly Named[]): Result<readonly [string, Variable
     const { key } = from;
     const rest = from.name.replace(/^\//, "");
     const name = variableNameOf(rest);
-    const text = textOf(from.value);
+    // YAML reads `password:` as null, and a program would take the text "null" for the password.
+    const text = textOf(from.value ?? "");
     if (name === "")
       return err(`${key} has no variable name after the prefix; use a shorter prefix`);
     if (text === undefined || text.includes("\0"))

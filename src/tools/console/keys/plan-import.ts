@@ -3,7 +3,6 @@ import type { ConfigItem } from "../../../../openapi/client/index.ts";
 import { err, ok, type Result } from "../../../core/base/result.ts";
 import { policyScope } from "../../../core/machine/rule-keys.ts";
 import { fileBytesMax, type OptionNames, type Typed } from "../../../node/formats/reading.ts";
-import { textInBytes } from "../../../node/formats/text.ts";
 import { planOf } from "../../shared/changes/plan.ts";
 import { joinedKey, readMistyped } from "../../shared/changes/prefixes.ts";
 import {
@@ -12,7 +11,11 @@ import {
   stagedWarning,
 } from "../../shared/changes/reserved-keys.ts";
 import { type DocumentOptions, readDocument } from "../../shared/documents/document.ts";
-import { withStoredTypes } from "../../shared/documents/stored-types.ts";
+import {
+  contentTypeOf,
+  typeChanges,
+  withStoredTypes,
+} from "../../shared/documents/stored-types.ts";
 import { secretMistake, sensitiveIn } from "../../shared/notices/secret-mistakes.ts";
 import type { Change } from "../changes/changes.ts";
 import { type Content, isSameAsShown } from "../changes/content.ts";
@@ -92,19 +95,23 @@ export async function planImport(
     if (current.ok) stored.set(key, current.value);
     given.set(key, typed);
   }
+  const isExport = exportedFrom !== undefined;
+  const kept = withStoredTypes({ ...read.value, entries: given, isExport }, stored);
+  if (kept.misfit !== undefined) return err(`Cannot import ${name}: ${kept.misfit}.`);
   const desired = new Map<string, Content>();
-  for (const [key, typed] of withStoredTypes({ ...read.value, entries: given }, stored))
-    desired.set(key, contentOf(typed, exportedFrom === undefined ? stored.get(key) : undefined));
+  for (const [key, typed] of kept.entries)
+    desired.set(key, { value: typed.value, contentType: contentTypeOf(typed) });
   if (desired.size < rows.length) warnings.push(stagedWarning(rows.length - desired.size));
 
   const changes = planOf({ entries: desired, isSameValue: isSameAsShown }, stored).steps;
+  warnings.push(...typeChanges(changes));
   const policies = await client.config.policies.usage();
   if (!policies.ok) return err(`Cannot read the policies: ${policies.error.detail}`);
   const mistake = secretMistake(
     changes,
     [...policies.value.sensitivePrefixes, ...sensitiveIn(desired)],
     {
-      isExport: exportedFrom !== undefined,
+      isExport,
       flatten: 'choose "Make a key of each nested value", and keep no map whole',
     },
   );
@@ -139,15 +146,4 @@ async function policyError(policies: readonly Change[]): Promise<string | undefi
     return code === "schema_violation" ? detail : `Cannot check ${key}: ${detail}`;
   }
   return undefined;
-}
-
-/** A file without content types keeps the type of a key that holds text. */
-function contentOf({ value, contentType }: Typed, before: ConfigItem | undefined): Content {
-  if (contentType !== undefined) return { value, contentType };
-  if (value instanceof Uint8Array) return { value, contentType: "application/octet-stream" };
-  if (typeof value === "string" && before !== undefined) {
-    if (/^text\//i.test(before.contentType)) return { value, contentType: before.contentType };
-    if (before.value instanceof Uint8Array && textInBytes(before.value) === value) return before;
-  }
-  return { value, contentType: "application/json" };
 }

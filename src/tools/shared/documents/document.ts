@@ -67,8 +67,8 @@ export function readDocument(
     const { syntax, documents } = parsed.value;
     const chosen = choose(documents, options);
     const { hasKeyNames, ...read } = documentOf(chosen, options);
-    const hasOnlyText =
-      ["env", "ini", "properties"].includes(syntax) || kindOf(chosen) === "ConfigMap";
+    const isOfOtherStore = hasKeyNames && read.exportedFrom === undefined;
+    const hasOnlyText = isOfOtherStore || ["env", "ini", "properties"].includes(syntax);
     const document = hasOnlyText ? { ...read, hasOnlyText } : read;
     return options.flatten === true
       ? { ...document, entries: flattened(document.entries, options, hasKeyNames) }

@@ -4,6 +4,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseEnv } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { parse } from "yaml";
 import { createClient, type KeyholdClient } from "../../../../openapi/client/index.ts";
@@ -383,6 +384,72 @@ test("an argument that would be altered is not written, and its explicit forms a
     "meant/b": 1.1,
     "meant/c": "1.10",
   });
+});
+
+test.each([
+  [["--string"], '"1234567890123456789"'],
+  [["--type", "application/json"], "1234567890123456789"],
+])("put stores a long ID with %j, and get prints every digit", async (flags, text) => {
+  expect(await keyhold("put", "long/id", "1234567890123456789", ...flags)).toMatchObject({
+    status: 0,
+    stderr: "",
+  });
+  expect((await keyhold("get", "long/id", "-o", "json")).stdout).toContain(`"value": ${text}`);
+});
+
+test("apply writes nothing if a text does not fit its key, which stops neither diff nor import", async () => {
+  await must(client.config.put("fit/ON", true));
+  await must(client.config.put("fit/HOSTS", ["x"]));
+  const file = join(directory, "fit.env");
+  const run = (name: string) => keyhold(name, file, "--prefix", "fit/");
+  writeFileSync(file, "ON=False\nHOSTS=a,b\nNEW=1\n");
+  expect(await run("apply")).toMatchObject({
+    status: 2,
+    stderr: expect.stringContaining("nothing was written: fit/HOSTS is a list"),
+  });
+  expect(await valuesUnder("fit/")).toEqual({ "fit/HOSTS": ["x"], "fit/ON": true });
+  expect(await run("diff")).toMatchObject({
+    status: 10,
+    stderr: "Warning: fit/HOSTS changes its type from a list to text.",
+  });
+  expect((await run("import")).status).toBe(4);
+  expect(await valuesUnder("fit/")).toEqual({ "fit/HOSTS": ["x"], "fit/NEW": "1", "fit/ON": true });
+
+  writeFileSync(file, `ON=False\nHOSTS='["a","b"]'\n`);
+  expect((await run("apply")).status).toBe(0);
+  expect(await valuesUnder("fit/")).toMatchObject({ "fit/HOSTS": ["a", "b"], "fit/ON": false });
+});
+
+test("apply of a YAML file keeps content types, and says which type it changes", async () => {
+  await must(client.config.put("kinds/rules", "a: 1\n", { contentType: "application/yaml" }));
+  await must(client.config.put("kinds/motd", "old", { contentType: "text/plain" }));
+  await must(client.config.put("kinds/port", 80));
+  const file = join(directory, "kinds.yaml");
+  writeFileSync(file, 'rules: "a: 2\\n"\nmotd: new\nport: http\n');
+  expect(await keyhold("apply", file, "--prefix", "kinds/")).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(
+      /^Warning: kinds\/port changes its type from a number to text.3 keys/,
+    ),
+  });
+  expect((await must(client.config.list({ prefix: "kinds/" }))).items).toMatchObject([
+    { value: "new", contentType: "text/plain" },
+    { value: "http", contentType: "application/json" },
+    { value: new TextEncoder().encode("a: 2\n"), contentType: "application/yaml" },
+  ]);
+  expect((await keyhold("diff", file, "--prefix", "kinds/")).status).toBe(0);
+});
+
+test("null is an empty variable, and stays null when that file is applied", async () => {
+  const values = { "empty/MAP": { a: null }, "empty/NONE": null, "empty/WORD": "null" };
+  for (const [key, value] of Object.entries(values)) await must(client.config.put(key, value));
+  expect((await keyhold("export", "empty/", "--format", "sh")).stdout).toMatch(/ NONE=''\n/);
+  const { stdout } = await keyhold("export", "empty/", "--format", "env");
+  expect(parseEnv(stdout)).toEqual({ MAP: '{"a":null}', NONE: "", WORD: "null" });
+  const file = join(directory, "empty.env");
+  writeFileSync(file, stdout);
+  expect((await keyhold("apply", file, "--prefix", "empty/")).status).toBe(0);
+  expect(await valuesUnder("empty/")).toEqual(values);
 });
 
 test("a dry run checks a new schema against the values that the file leaves unchanged", async () => {

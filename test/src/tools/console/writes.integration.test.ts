@@ -85,7 +85,7 @@ describe.skipIf(!hasBrowser)("the console", () => {
     for (const [name, text] of Object.entries({ ON: "true", POOL: "50", SAME: "7", ZIP: '"1"' }))
       await site.put(`typed/${name}`, text);
     const page = await site.open("ann", "config");
-    await choose(page, ".env", "ON=false\nPOOL=60\nSAME=7\nZIP=2\nNEW=3\n");
+    await choose(page, ".env", "ON=False\nPOOL=60\nSAME=7\nZIP=2\nNEW=3\n");
     await page.getByLabel("Folder").fill("typed");
     await confirm(page, "Preview");
     await see(page, "would give keys such as typedON");
@@ -97,6 +97,37 @@ describe.skipIf(!hasBrowser)("the console", () => {
     await see(page, /^Saved\.$/);
     const stored = ["ON", "POOL", "ZIP", "NEW"].map((name) => site.get(`typed/${name}`));
     expect(await Promise.all(stored)).toEqual(["false", "60", '"2"', '"3"']);
+  });
+
+  test("refuses a text that does not fit its key, and says which type a YAML file changes", async () => {
+    await site.put("kinds/HOSTS", '["x"]');
+    unwrap(await admin.config.put("kinds/rules", "a: 1", { contentType: "application/yaml" }));
+    const page = await site.open("ann", "config/kinds/");
+    await choose(page, ".env", "HOSTS=a,b\n");
+    await confirm(page, "Preview");
+    await see(page, "Cannot import .env: kinds/HOSTS is a list");
+    await confirm(page, "Cancel");
+
+    await choose(page, "a.yaml", 'HOSTS: a,b\nrules: "a: 2"\n');
+    await confirm(page, "Preview");
+    await see(page, "kinds/HOSTS changes its type from a list to text.");
+    await confirm(page, "Save");
+    await see(page, /^Saved\.$/);
+    expect(unwrap(await admin.config.get("kinds/rules"))).toMatchObject({
+      value: new TextEncoder().encode("a: 2"),
+      contentType: "application/yaml",
+    });
+  });
+
+  test("neither copies a key on a lease, nor deletes its namesake", async () => {
+    const { leaseId } = unwrap(await admin.leases.grant({ ttlMs: 600_000 }));
+    for (const name of ["new", "both"])
+      unwrap(await admin.config.put(`qa/${name}`, 1, { leaseId }));
+    await site.put("qa/lasting", "1");
+    await site.put("live/both", "2");
+    const page = await site.open("ann", "compare?source=qa/&target=live/");
+    await see(page, "1 difference, 0 equal keys, apart from 2 source keys on a lease");
+    expect(await page.getByRole("rowheader").allTextContents()).toEqual(["lasting"]);
   });
 
   test("names its own fields in advice, and asks before a file weakens a policy", async () => {
