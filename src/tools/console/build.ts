@@ -123,6 +123,8 @@ const withoutUnusedCalls = [
   // It has a `json` option.
   replacing("connection/json.ts", { defaultWireJson: nothing }),
   replacing("config/schema.ts", { checkValue: nothing }),
+  // A page has no shutdown, and no variables.
+  replacing("client.ts", { drain: nothing, withVariables: "(options) => options" }),
   replacing("connection/transport.ts", { withHooks: "(call) => call" }),
   // It renews no leases, and makes no calls on its socket.
   emptying("connection/queue.ts", "#renewalsAwaitHandshake", "#expectsLink", "leaveLink"),
@@ -150,7 +152,6 @@ const withoutNodeParts = [
     readHostFile: nothing,
   }),
   replacing("connection/tls.ts", { tlsReaderOf: nothing }),
-  replacing("client.ts", { withVariables: "(options) => options" }),
 ];
 
 /** The compiler has checked the console's calls, so it omits the SDK's checks of their arguments. */
