@@ -199,15 +199,51 @@ test("no entry ends more than a share of a principal's waits", () => {
   expect(readMeta(store.tables)).not.toHaveProperty("accessSweep");
 });
 
-test("a deletion during a sweep also ends the waits that the sweep has passed", () => {
+test.each([
+  ["a deletion", { ...deletion, name: "anna" }],
+  ["a change of a role", { kind: "rolePut", name: "anna", grants: [] }],
+  ["the loss of a role", { kind: "principalPut", name: "anna", roles: [] }],
+])("%s during a sweep also ends the waits that the sweep has passed", (_, change) => {
   const store = new Store();
+  const queueLength = (name: string) => store.tables.get("locks", name).queueLength;
   store.do(make.acquire(" "));
   store.as("anna", make.acquire(" ", long));
   store.delaySweeps();
   store.do(deletion);
-  store.do({ ...deletion, name: "anna" });
+  expect([queueLength(" "), hasBacklog(store.tables)]).toEqual([1, true]);
+  store.do(change);
   store.settle();
-  expect(store.tables.get("locks", " ").queueLength).toBe(0);
+  expect([queueLength(" "), queueLength("!")]).toEqual([0, 3_000]);
+});
+
+test("sweeps finish, and forget a deleted principal, while every entry changes a role", () => {
+  const store = new Store();
+  store.delaySweeps();
+  store.do(make.acquire("l"));
+  store.as("ann", make.acquire("l", long));
+  store.do(deletion);
+  for (let i = 0; i < 50; i++) store.do({ kind: "rolePut", name: "anna", grants });
+  expect(store.tables.get("locks", "l").queueLength).toBe(0);
+  expect(readMeta(store.tables).accessSweep.deleted).toEqual([]);
+});
+
+test("a sweep aborts the rollouts of a deleted principal in whatever order they began", () => {
+  const store = new Store();
+  for (const key of ["m", "z", "a"]) {
+    store.do(make.put(key, "1"));
+    store.as("ann", make.rollout(key, "2"));
+  }
+  store.do(deletion);
+  expect(readMeta(store.tables).rollouts).toEqual([]);
+});
+
+test("a sweep withdraws what is left of a change request that has lost a key", () => {
+  const store = new Store();
+  store.do(make.put("_policies/p/", '{"approvalRequired":true}'));
+  store.as("ann", proposalOf([make.put("p/a", "1"), make.put("p/z", "1")]));
+  store.do(make.remove("_staged/p/z"));
+  store.do(deletion);
+  expect(store.text("_staged/p/a")).toBeUndefined();
 });
 
 test("at cluster version 14, a deleted principal is still granted its lock", () => {
