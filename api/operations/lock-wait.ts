@@ -44,6 +44,8 @@ const finalErrors: ReadonlySet<ServiceError["kind"]> = new Set([
   "waitTimeout",
   "waitCancelled",
   "leaseGone",
+  "alreadyHeld",
+  "limitReached",
 ]);
 
 /** Succeeds only with the lock. */

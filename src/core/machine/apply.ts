@@ -248,7 +248,7 @@ function outcomeOfRetry(
   const { request, body } = command;
   const ticket = waitingTicket(remembered);
   if (ticket === undefined || body.kind !== "lockAcquire") return remembered;
-  continueWait(draft, body.name, ticket);
+  continueWait(draft, body, ticket);
   return recallRequest(draft, request, body.kind) ?? remembered;
 }
 

@@ -3,11 +3,13 @@ import { err, ok } from "../base/result.ts";
 import type { Change, ChangeBatch } from "../machine/change.ts";
 import type { CommandResults, OutcomeOf } from "../machine/command.ts";
 import { leaseTtlMsMin, renewalsMax } from "../machine/limits.ts";
-import type { Fence, LeaseId, Ticket } from "../machine/types.ts";
+import type { Fence, LeaseId, LockHold, Ticket } from "../machine/types.ts";
 import type { Timers } from "../replica/ports.ts";
 
 /** A client's position in a lock's queue. */
 export type Wait = {
+  readonly name: string;
+  readonly reentryKey?: string | undefined;
   readonly ticket: Ticket;
   readonly leaseId: LeaseId;
   /** The TTL if the acquire created the lease. Null if the client renews the lease itself. */
@@ -48,16 +50,21 @@ type Renew = (leaseIds: readonly LeaseId[], deadlineMs: number) => void;
  */
 export class LockWaits {
   readonly #waits = new Map<Ticket, Set<Waiter>>();
+  readonly #holdersOf: (name: string) => readonly LockHold[];
   #nextScanMs = Number.NEGATIVE_INFINITY;
+
+  constructor(holdersOf: (name: string) => readonly LockHold[]) {
+    this.#holdersOf = holdersOf;
+  }
 
   get count(): number {
     return this.#waits.size;
   }
 
   /**
-   * Calls `settle` when the wait ends, or `lost` if the result may have been missed or the caller
-   * may no longer see it. Must be called before any change that follows the enqueueing is
-   * published.
+   * Calls `settle` when the wait ends. Calls `lost` if only a retry can give the result: it may
+   * have been missed, the caller may no longer see it, or the waiter can enter a hold. Must be called
+   * before any change that follows the enqueueing is published.
    */
   add(wait: Wait, settle: Settle, lost: () => void = () => undefined): { cancel(): void } {
     const key = wait.ticket;
@@ -125,7 +132,23 @@ export class LockWaits {
 
   publish(batches: readonly ChangeBatch[]): void {
     if (this.#waits.size === 0) return;
-    for (const { changes } of batches) for (const change of changes) this.#notify(change);
+    for (const { changes } of batches)
+      for (const change of changes) {
+        this.#notify(change);
+        if (change.kind === "lockGranted" && change.ticket !== null) this.#invite(change);
+      }
+  }
+
+  /**
+   * Makes the waiters retry that can enter a new hold. That comes before any later change, because a
+   * retry on another node may already have done it, which looks like a cancellation.
+   */
+  #invite({ name, fence }: { readonly name: string; readonly fence: Fence }): void {
+    const key = this.#holdersOf(name).find((hold) => hold.fence === fence)?.reentryKey;
+    if (key === undefined) return;
+    for (const waiters of this.#waits.values())
+      for (const { wait, lost } of waiters)
+        if (wait.reentryKey === key && wait.name === name) lost();
   }
 
   /** A snapshot may have skipped grants, so every wait is lost. */

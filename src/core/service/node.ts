@@ -6,6 +6,7 @@ import type { AccessError, Caller } from "../machine/caller.ts";
 import type { WatchTarget } from "../machine/change.ts";
 import type { CommandBody, CommandResults } from "../machine/command.ts";
 import { clusterPermissions } from "../machine/identity/permissions.ts";
+import { readLock } from "../machine/locks/locks.ts";
 import type { Query, QueryResults } from "../machine/query.ts";
 import { progressOfSet } from "../machine/reads/lookups.ts";
 import { readMeta } from "../machine/state/meta.ts";
@@ -159,7 +160,7 @@ export class KeyholdNode implements KeyholdService {
   readonly #driver: Store["driver"];
   readonly #hub: WatchHub;
   readonly #ports: NodePorts;
-  readonly #lockWaits = new LockWaits();
+  readonly #lockWaits = new LockWaits((name) => readLock(this.#driver.tables, name).holders);
   readonly #jobWatches = new JobWatches((name) => this.#driver.tables.get("jobs", name));
   readonly #listeners = new Set<ChangeListener>();
   readonly #brokenHolds = new BrokenHolds();
@@ -378,11 +379,11 @@ export class KeyholdNode implements KeyholdService {
         const ownTtlMs = command.lease.kind === "own" ? queued.ttlMs : null;
         const isAllowed = () => this.#authorizer.allows(caller, command);
         const holdMs = Math.max(0, Math.min(options.holdMs, deadlineMs - this.#nowMs()));
-        const { name, others } = command;
+        const { name, others, reentryKey } = command;
         const progress =
           others && (() => progressOfSet(this.#driver.tables, leaseId, [name, ...others]));
         this.#lockWaits.longPoll(
-          { ticket, leaseId, ownTtlMs, isAllowed, progress },
+          { name, reentryKey, ticket, leaseId, ownTtlMs, isAllowed, progress },
           { queued, holdMs, signal, timers: this.#ports.timers },
           respond,
         );

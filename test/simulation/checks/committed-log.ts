@@ -170,6 +170,7 @@ export function replay(
       rowsWritten: tables.written - rowsBefore,
       puts: changes.filter(({ kind }) => kind === "configPut").length,
     });
+    const hasEntered = !isNew && changes.some(({ kind }) => kind === "lockUpdated");
     const replayed = {
       nowMs: entry.clusterTimeMs,
       body: isNew ? (command?.body ?? null) : null,
@@ -177,7 +178,9 @@ export function replay(
       changes,
       batches: applied.batches,
     };
-    semantics.applied(replayed);
+    const { clusterVersion } = readMeta(tables);
+    const retried = hasEntered ? command?.body : undefined;
+    semantics.applied({ ...replayed, retried }, clusterVersion);
     jobs.applied(replayed, entry.wallTimeMs);
     reviews.applied(replayed);
     incidents.applied(replayed, command?.caller ?? null);
@@ -197,7 +200,7 @@ export function replay(
     return {
       index: entry.index,
       clusterTimeMs: entry.clusterTimeMs,
-      clusterVersion: readMeta(tables).clusterVersion,
+      clusterVersion,
       appendedAtMs: start.appendedAtMs(entry),
       committedAtMs: start.committedAtMs[entry.index] ?? 0,
       batches: applied.batches,
@@ -211,7 +214,7 @@ export function replay(
               since: command?.request?.since?.storeId ?? null,
               outcome: outcomeText(outcome),
             },
-      renewed: outcome === undefined ? [] : renewedBy(outcome, isNew),
+      renewed: outcome === undefined ? [] : renewedBy(outcome, isNew || hasEntered),
       rowsWritten: tables.written - rowsBefore,
       ...(replayed.body?.kind === "configPurge" &&
         outcome?.ok === true && { purge: replayed.body }),
@@ -344,15 +347,16 @@ export function isRenewingGrant(change: Change, fact: CommittedFact): boolean {
   return !keepsWaiting;
 }
 
-function renewedBy(outcome: Outcome, isNew: boolean): CommittedFact["renewed"] {
+function renewedBy(outcome: Outcome, hasActed: boolean): CommittedFact["renewed"] {
   if (!outcome.ok) return [];
   if ("kind" in outcome.value && outcome.value.kind === "queued") {
     // A retried acquire renews the lease that the first attempt created with the wait.
     const { leaseId, ticket, ttlMs } = outcome.value;
     return leaseId === ownLeaseOf(ticket) ? [{ leaseId, ttlMs }] : [];
   }
-  // A reentrant acquire renews the lease too.
-  if (isNew && "kind" in outcome.value && outcome.value.count !== undefined) return [outcome.value];
+  // A reentry renews the lease too. For a waiter, a retry makes it.
+  if (hasActed && "kind" in outcome.value && outcome.value.count !== undefined)
+    return [outcome.value];
   if (!("renewals" in outcome.value)) return [];
   return outcome.value.renewals.flatMap(({ leaseId, ttlMs }) =>
     ttlMs === null ? [] : [{ leaseId, ttlMs }],

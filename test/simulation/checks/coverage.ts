@@ -70,6 +70,7 @@ export const coverageGoals = [
   "watch.snapshotsLeft",
   "watch.snapshotsCompacted",
   "reentries",
+  "waitersEntered",
   "lockDelays",
   "locksTogether",
   "setsGrantedAfterWait",

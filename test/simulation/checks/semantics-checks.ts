@@ -1,12 +1,18 @@
 import type { Change, ChangeBatch } from "../../../src/core/machine/change.ts";
 import type { CommandBody, Condition, Outcome } from "../../../src/core/machine/command.ts";
 import type { ConfigRecord } from "../../../src/core/machine/types.ts";
+import {
+  clusterVersionSupported,
+  waitersEnterSinceVersion,
+} from "../../../src/core/machine/versions.ts";
 import type { CheckName, Finding } from "./finding.ts";
 
 /** One replayed entry. `body` is null unless the entry executed a command. */
 export type ReplayedEntry = {
   readonly nowMs: number;
   readonly body: CommandBody | null;
+  /** A command that it did not execute again, but that has changed a hold. */
+  readonly retried?: CommandBody;
   readonly outcome: Outcome | undefined;
   readonly changes: readonly Change[];
   /** The same changes, by revision. */
@@ -32,6 +38,7 @@ export class SemanticsAudit {
   readonly findings: Finding[] = [];
   readonly counts = {
     reentries: 0,
+    waitersEntered: 0,
     lockDelays: 0,
     locksTogether: 0,
     setsGrantedAfterWait: 0,
@@ -52,7 +59,7 @@ export class SemanticsAudit {
   /** The principals that have been deleted, or given other roles than `admin`. */
   readonly #demoted = new Set<string>();
 
-  applied(entry: ReplayedEntry): void {
+  applied(entry: ReplayedEntry, clusterVersion = clusterVersionSupported): void {
     const { body, outcome, changes, nowMs } = entry;
     // The compared keys have no lease, so they are as the previous entry left them.
     if (body?.kind === "transaction" && outcome?.ok === true && "unmet" in outcome.value)
@@ -70,6 +77,7 @@ export class SemanticsAudit {
       );
     }
     this.#checkSets(entry);
+    if (body === null && clusterVersion >= waitersEnterSinceVersion) this.#checkRetry(entry);
     for (const key of this.#rolling) {
       const version = this.#keys.get(key);
       if (version?.rollout === undefined) this.#rolling.delete(key);
@@ -80,6 +88,23 @@ export class SemanticsAudit {
           `the rollout of ${key} is overdue or unhealthy at ${nowMs}`,
         );
     }
+  }
+
+  /** A waiter enters a hold as it leaves the queue, so only once. It never waits on for its own. */
+  #checkRetry({ retried, outcome, changes }: ReplayedEntry): void {
+    const result = outcome?.ok === true && "ticket" in outcome.value ? outcome.value : undefined;
+    if (retried !== undefined) {
+      const hasLeft = changes.some(
+        (one) => one.kind === "lockDequeued" && one.ticket === result?.ticket,
+      );
+      this.#check("terms of holds", hasLeft, `a retry of ${retried.kind} changed a hold`);
+      this.counts.waitersEntered++;
+    }
+    const asked = result?.kind === "queued" ? this.#asked.get(result.ticket) : undefined;
+    if (asked?.kind !== "lockAcquire" || asked.reentryKey === undefined) return;
+    const { by } = this.#holds.get(asked.name) ?? {};
+    const isOwn = by?.kind === "lockAcquire" && by.reentryKey === asked.reentryKey;
+    this.#check("terms of holds", !isOwn, `${result.ticket} waits for its own unit of work`);
   }
 
   /** A set that has all of its locks keeps them all, and is reported as granted only then. */
@@ -122,7 +147,7 @@ export class SemanticsAudit {
     if (change.kind === "lockQueued") this.#queued(change, body);
     if (change.kind === "leaseEnded") this.#sets.delete(change.leaseId);
     if (change.kind === "lockReleased") this.#released(change, entry);
-    if (change.kind === "lockUpdated") this.#updated(change, body);
+    if (change.kind === "lockUpdated") this.#updated(change, body ?? entry.retried ?? null);
     if (change.kind === "configDeleted") this.#keys.delete(change.key);
     if (change.kind === "configPut") this.#put(change, entry);
     if (change.kind !== "lockGranted") return;

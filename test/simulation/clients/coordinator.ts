@@ -44,15 +44,17 @@ export function coordinate(
 ): void {
   const { port } = workload;
   const scenario = scenarioOf(name, { client, workload }, random);
+  const requestIds = new Map<CommandBody, string>();
   const next = (answer: Answer): void => {
     const step = scenario.next(answer);
     if (step.done === true) {
       done();
       return;
     }
-    const { body, caller } =
+    const { body, caller, isRetry } =
       "body" in step.value ? step.value : { body: step.value, caller: anyone };
-    const requestId = client.nextRequestId();
+    const requestId = isRetry ? requestIds.get(body) : client.nextRequestId();
+    requestIds.set(body, requestId);
     client.send<Answer>(
       (options, reply) => port.execute(body, { ...options, caller, skipsApi: true }, reply),
       { random, requestId, timeoutMs: random.magnitude(100, 1000) },
@@ -150,12 +152,17 @@ function* withLocks(random: RandomStream): Scenario {
   const [name, ttlMs] = [random.pick(names), random.integer(500, 1200)];
   const terms = { reentryKey: random.pick(["one", "other"]), lockDelayMs: random.integer(1, 1000) };
   const alone = { ...make.acquire(name, { ttlMs, waitMs: random.pick([0, 2000]) }), ...terms };
-  const held = heldBy(
-    name,
-    yield random.chance(0.35)
-      ? make.acquireAll([...new Set([random.pick(names), name])], ttlMs)
-      : alone,
-  );
+  let answer = yield random.chance(0.35)
+    ? make.acquireAll([...new Set([random.pick(names), name])], ttlMs)
+    : alone;
+  if (answer !== undefined && "position" in answer) {
+    // A second branch of the unit of work queues too, and polls while the first may get the lock.
+    const body = { ...alone };
+    yield body;
+    yield make.breakLock(name);
+    for (let left = 3; left > 0; left--) answer = yield { body, caller: anyone, isRetry: true };
+  }
+  const held = heldBy(name, answer);
   if (held === undefined) return;
   const guard = { name, fence: held.fence };
   for (let left = random.integer(0, 4); left > 0; left--) {

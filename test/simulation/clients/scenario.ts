@@ -6,7 +6,9 @@ export type Answer = CommandResults[keyof CommandResults] | undefined;
 
 /** Yields commands and receives each result. It ends early if a command gets no response. */
 export type Scenario = Generator<
-  CommandBody | { readonly caller: Caller; readonly body: CommandBody },
+  | CommandBody
+  /** With `isRetry`, it has the request id of the last step that had this very body. */
+  | { readonly caller: Caller; readonly body: CommandBody; readonly isRetry?: boolean },
   void,
   Answer
 >;

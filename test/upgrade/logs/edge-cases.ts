@@ -214,6 +214,17 @@ function changeManyKeys(log: Recorder): void {
   }
 }
 
+function enterFromQueue(log: Recorder): void {
+  for (const limit of [1, 2]) {
+    const name = `shared by ${limit}`;
+    const wait = { ...make.acquire(name, { waitMs: 60_000, limit }), reentryKey: "k" };
+    log.run(make.acquire(name));
+    for (const id of ["first", "second"]) log.run(wait, { id: id + limit });
+    log.run(make.breakLock(name));
+    log.run(wait, { id: `second${limit}` });
+  }
+}
+
 export const edgeCases: Record<string, Workload> = {
   "an expiry that grants many shared holds": (log) => handOver(log, 3, 100, 100),
   "an expiry that frees locks with long queues": (log) => handOver(log, 3, 70, 1),
@@ -233,4 +244,5 @@ export const edgeCases: Record<string, Workload> = {
   "values under a schema": validateValues,
   "guarded writes under short locks": writeUnderLocks,
   "more changed keys than the summary holds": changeManyKeys,
+  "waiters with one reentry key": enterFromQueue,
 };

@@ -4,7 +4,6 @@ import type { BrokenHold } from "../audit.ts";
 import { authorOf, type Permission } from "../caller.ts";
 import type { BodyOf, CommandError, CommandKind, Guard, OutcomeOf } from "../command.ts";
 import { audit, auditForeignEnding } from "../identity/audit-trail.ts";
-import { isOrphanedLease } from "../identity/ended-access.ts";
 import { one } from "../identity/permissions.ts";
 import { endableLease, isDue, stillWaits, usableLease } from "../leases/due.ts";
 import { endDelay, endDueWait, endHold, endWait } from "../leases/endings.ts";
@@ -20,7 +19,14 @@ import {
   queueLengthMax,
   waitMsMax,
 } from "../limits.ts";
-import { canGrant, type Granted, grant, readLock, updateHold } from "../locks/locks.ts";
+import {
+  canGrant,
+  type Granted,
+  grant,
+  holdToEnter,
+  readLock,
+  updateHold,
+} from "../locks/locks.ts";
 import { isAwaited } from "../locks/queue.ts";
 import { findWaiter, firstBlocker, setOfLease } from "../locks/sets.ts";
 import { positionalTerms, taggedTerms, termsOf } from "../locks/terms.ts";
@@ -28,11 +34,13 @@ import { enqueue } from "../locks/waiters.ts";
 import { checkQuota } from "../quota.ts";
 import { addChange, begin, commit, type Draft } from "../state/draft.ts";
 import { leaseKey, lockHoldingKey, waiterKey } from "../state/keys.ts";
+import { amendRequest } from "../state/requests.ts";
 import { askGrowth, holdGrowth } from "../state/usage.ts";
 import type { LeaseChoice, LeaseId, LeaseRecord, LockHold, LockRecord, Ticket } from "../types.ts";
 import {
   breakNoticeSinceVersion,
   joinedLocksSinceVersion,
+  waitersEnterSinceVersion,
   waitingSetsSinceVersion,
 } from "../versions.ts";
 import { type Definitions, itemBytes } from "./definition.ts";
@@ -184,7 +192,7 @@ export function lockAcquire(
   expireHolders(draft, name);
   if (lease.kind === "existing") expireWaitOf(draft, name, lease.leaseId);
   const lock = readLock(draft.tables, name);
-  const entered = holdToEnter(draft, lock, command);
+  const entered = holdToEnter(draft, lock, command.reentryKey, draft.granted.principal);
   if (entered !== undefined) return reenter(draft, entered, command);
   const newest = lock.holders.at(-1);
   // A shared acquire does not overtake waiters, even if the current holders would allow it.
@@ -249,21 +257,6 @@ function growthOf({ granted }: Draft, names: readonly string[], owner: string | 
   return names.reduce((sum, name) => sum + holdGrowth({ name, owner, principal }), 0);
 }
 
-/** The caller's hold with the same reentry key, if any. */
-function holdToEnter(
-  draft: Draft,
-  { holders }: LockRecord,
-  { reentryKey }: Acquire,
-): LockHold | undefined {
-  if (reentryKey === undefined) return undefined;
-  const { principal } = draft.granted;
-  const isOwn = (lease: LeaseRecord) =>
-    lease.principal === principal && !isOrphanedLease(draft.meta, lease);
-  return holders.find(
-    (hold) => hold.reentryKey === reentryKey && isOwn(leaseOf(draft, hold.leaseId)),
-  );
-}
-
 /**
  * Increments the reentry count. The lease is renewed, because a client counts the TTL from its
  * request.
@@ -272,6 +265,7 @@ function reenter(
   draft: Draft,
   hold: LockHold,
   { name, lease, limit, lockDelayMs = 0 }: Acquire,
+  ticket: Ticket | null = null,
 ): OutcomeOf<"lockAcquire"> {
   const { fence, leaseId } = hold;
   // A reentry must not allow fewer holders than the hold does, or name another lease.
@@ -291,7 +285,7 @@ function reenter(
     fence,
     leaseId,
     ttlMs: leaseOf(draft, leaseId).ttlMs,
-    ticket: null,
+    ticket,
     count,
   });
 }
@@ -480,15 +474,22 @@ function lockAsk(
 
 /**
  * Handles a retry of the acquire that was queued as `ticket`. Its client is alive, so the waiter's
- * own lease is renewed.
+ * own lease is renewed, or it enters the hold that has its reentry key. A handoff cannot do that: it
+ * would have to search the queue, and would count waiters that are dead and never release.
  */
-export function continueWait(draft: Draft, name: string, ticket: Ticket): void {
-  expireHolders(draft, name);
-  const waiter = findWaiter(draft.tables, name, ticket);
+export function continueWait(draft: Draft, command: Acquire, ticket: Ticket): void {
+  const lock = expireHolders(draft, command.name);
+  const waiter = findWaiter(draft.tables, command.name, ticket);
   if (waiter === undefined) return;
   const { record } = waiter;
+  const hold = holdToEnter(draft, lock, record.reentryKey, draft.granted.principal);
   if (!stillWaits(draft, record)) endDueWait(draft, waiter);
-  else if (record.ownsLease) renewLease(draft, record.leaseId);
+  else if (hold !== undefined && draft.meta.clusterVersion >= waitersEnterSinceVersion) {
+    // The first amendment stands, so the request does not end as cancelled.
+    const outcome = reenter(draft, hold, command, ticket);
+    amendRequest(draft, { requestId: record.requestId, ticket, outcome });
+    endWait(draft, { ...waiter, reason: "cancelled" });
+  } else if (record.ownsLease) renewLease(draft, record.leaseId);
 }
 
 /**

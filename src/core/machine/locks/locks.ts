@@ -5,6 +5,7 @@ import { violated } from "../../base/assert.ts";
 import { toClusterTimeMs } from "../../raft/types.ts";
 import type { Change } from "../change.ts";
 import type { LockAcquired } from "../command.ts";
+import { isOrphanedLease } from "../identity/ended-access.ts";
 import { expiryOf, liveLease, putDeadline } from "../leases/due.ts";
 import { addHolding } from "../leases/holdings.ts";
 import { startLease } from "../leases/leases.ts";
@@ -101,6 +102,20 @@ export function liveHolders({ tables, meta }: Draft, name: string): readonly Loc
   return readLock(tables, name).holders.filter(
     ({ leaseId }) => liveLease(tables, leaseId, meta.clusterTimeMs) !== undefined,
   );
+}
+
+/** The principal's hold with this reentry key, if any. */
+export function holdToEnter(
+  { tables, meta }: Draft,
+  { holders }: LockRecord,
+  reentryKey: string | undefined,
+  principal: string | null,
+): LockHold | undefined {
+  if (reentryKey === undefined) return undefined;
+  return holders.find((hold) => {
+    const lease = hold.reentryKey === reentryKey && tables.get("leases", leaseKey(hold.leaseId));
+    return lease && lease.principal === principal && !isOrphanedLease(meta, lease);
+  });
 }
 
 /** Replaces the hold that has the same fence, in a revision of its own, and returns that. */

@@ -7,7 +7,7 @@ import { stillWaits } from "../leases/due.ts";
 import { renewLease } from "../leases/leases.ts";
 import { accessSweepWorkMax } from "../limits.ts";
 import { begin, commit, type Draft } from "../state/draft.ts";
-import { keyAfter, waiterKey, waitersOf } from "../state/keys.ts";
+import { keyAfter, leaseKey, waiterKey, waitersOf } from "../state/keys.ts";
 import { amendRequest } from "../state/requests.ts";
 import {
   type LockHold,
@@ -16,8 +16,8 @@ import {
   toTicket,
   type WaiterRecord,
 } from "../types.ts";
-import { finalGrantRenewsSinceVersion } from "../versions.ts";
-import { canGrant, grant, readLock } from "./locks.ts";
+import { finalGrantRenewsSinceVersion, waitersEnterSinceVersion } from "../versions.ts";
+import { canGrant, grant, holdToEnter, readLock } from "./locks.ts";
 import { advanceSet } from "./sets.ts";
 import { termsOf } from "./terms.ts";
 import { grantorsOfWait, leaveQueue, permissionsToWait, type Waiter } from "./waiters.ts";
@@ -74,7 +74,8 @@ export function isAwaited(draft: Draft, name: string, newest: LockHold): boolean
 /** Grants the lock to the waiter if the limits allow it, and returns whether they did. */
 function grantNext(draft: Draft, { name, record }: Waiter, freed: readonly string[] = []): boolean {
   const { leaseId, ticket, owner, requestId, limit = 1, set } = record;
-  if (!canGrant(readLock(draft.tables, name), limit)) return false;
+  const lock = readLock(draft.tables, name);
+  if (!canGrant(lock, limit) || isAboutToEnter(draft, lock, record)) return false;
   const transaction = begin(draft);
   leaveQueue(draft, { name, record });
   // The lease that the wait owned now belongs to the hold, with its whole TTL. A set gets that only
@@ -97,6 +98,15 @@ function grantNext(draft: Draft, { name, record }: Waiter, freed: readonly strin
     advanceSet(draft, { name, record: { ...record, set: { ...set, fences } } }, freed);
   }
   return true;
+}
+
+/** Such a waiter takes no second permit of a shared lock. Its next retry enters the hold. */
+function isAboutToEnter(draft: Draft, lock: LockRecord, record: WaiterRecord): boolean {
+  const { reentryKey, leaseId } = record;
+  if (reentryKey === undefined || draft.meta.clusterVersion < waitersEnterSinceVersion)
+    return false;
+  const principal = draft.tables.get("leases", leaseKey(leaseId))?.principal ?? null;
+  return holdToEnter(draft, lock, reentryKey, principal) !== undefined;
 }
 
 /** Every waiter before the returned ticket has left or expired. */

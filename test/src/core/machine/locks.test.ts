@@ -530,6 +530,101 @@ describe("a reentry", () => {
   });
 });
 
+describe("a waiter with the reentry key of an earlier one", () => {
+  const wait = (more = {}) => ({
+    ...make.acquire("a", { waitMs: 60_000 }),
+    reentryKey: "k",
+    ...more,
+  });
+
+  /** The waiters have the tickets 2, 3 and so on, and the request ids `r2`, `r3` and so on. */
+  function afterHandoff(waits: readonly object[], fixture = new MachineFixture()) {
+    const retry = (ticket: number) => fixture.request(`r${ticket}`, waits[ticket - 2]);
+    fixture.do(make.acquire("a"));
+    for (const index of waits.keys()) retry(index + 2);
+    fixture.do(make.release("a", "l1", 1));
+    return { fixture, retry, lock: () => fixture.tables.get("locks", "a") };
+  }
+
+  test("enters that one's hold with its next retry, once, and past other waiters", () => {
+    const { fixture, retry, lock } = afterHandoff([wait(), wait({ reentryKey: "other" }), wait()]);
+    fixture.advance(9_000);
+    const entered = {
+      kind: "granted",
+      fence: 6,
+      leaseId: "l2",
+      ttlMs: 10_000,
+      ticket: 4,
+      count: 2,
+    };
+    expect([retry(4).value, retry(4).value]).toEqual([entered, entered]);
+    expect(fixture.told(7)).toEqual(["7 lockUpdated", "8 lockDequeued", "8 leaseEnded"]);
+    expect(retry(3).value.kind).toBe("queued");
+    fixture.advance(9_000).do(make.release("a", "l2", 6));
+    expect(lock()).toMatchObject({ holders: [{ fence: 6 }], queueLength: 1 });
+    fixture.do(make.release("a", "l2", 6));
+    expect(lock()).toMatchObject({ holders: [{ ticket: 3 }], queueLength: 0 });
+  });
+
+  test("needs no release if it never retries, and gets the lock in its turn", () => {
+    const { fixture, lock } = afterHandoff([wait(), wait()]);
+    fixture.do(make.release("a", "l2", 5));
+    expect(lock()).toMatchObject({ holders: [{ ticket: 3 }], queueLength: 0 });
+  });
+
+  test("does not enter after its wait has timed out", () => {
+    const { fixture, retry } = afterHandoff([wait(), wait({ waitMs: 100 })]);
+    fixture.advance(100);
+    expect(retry(3).error).toEqual({ kind: "waitTimeout", ticket: 3 });
+  });
+
+  test("takes no permit of a shared lock, which goes to the next waiter", () => {
+    const shared = wait({ limit: 2 });
+    const { retry, lock } = afterHandoff([shared, shared, { ...shared, reentryKey: "other" }]);
+    expect(retry(3).value).toMatchObject({ fence: 6, count: 2 });
+    expect(lock().holders).toMatchObject([{ ticket: 2 }, { ticket: 4 }]);
+  });
+
+  test("delays the next holder of a shared lock for no longer than its TTL", () => {
+    const shared = wait({ limit: 2 });
+    const silent = { ...shared, lease: { kind: "own", ttlMs: 1_000 } };
+    const { fixture, lock } = afterHandoff([shared, silent, { ...shared, reentryKey: "other" }]);
+    fixture.advance(1_001).tick();
+    expect(lock().holders).toMatchObject([{ ticket: 2 }, { ticket: 4 }]);
+  });
+
+  test("fails as on a free lock if it asks to upgrade", () => {
+    const { retry, lock } = afterHandoff([wait({ limit: 2 }), wait()]);
+    const error = { kind: "alreadyHeld", leaseId: "l2" };
+    expect([retry(3).error, retry(3).error, lock().queueLength]).toEqual([error, error, 0]);
+  });
+
+  test.each([
+    [1, "queued"],
+    [2, "granted"],
+  ])("of another principal, with a limit of %i, is %s on its own lease", (limit, kind) => {
+    const fixture = new MachineFixture();
+    const request = (name: string) => {
+      fixture.caller = certified(name);
+      return fixture.request(name, wait({ limit })).value;
+    };
+    for (const name of ["ann", "bob"]) fixture.do({ kind: "principalPut", name, roles: ["admin"] });
+    const { leaseId, fence } = fixture.do(make.acquire("a"));
+    request("ann");
+    const queued = request("bob");
+    fixture.do(make.release("a", leaseId, fence));
+    expect(request("bob")).toMatchObject({ kind, leaseId: queued.leaseId });
+  });
+
+  test.each([
+    [1, "queued"],
+    [2, "granted"],
+  ])("at cluster version 15, with a limit of %i, is %s on its own lease", (limit, kind) => {
+    const { retry } = afterHandoff([wait({ limit }), wait({ limit })], MachineFixture.at(15));
+    expect(retry(3).value).toMatchObject({ kind, leaseId: "l3" });
+  });
+});
+
 test.each([
   { delaysMs: [300, 100, 200], fence: 1 },
   { delaysMs: [100, 300, 300], fence: 2 },

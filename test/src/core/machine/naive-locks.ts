@@ -97,11 +97,14 @@ export abstract class NaiveLocks extends NaiveStore {
     return this.holds.filter((hold) => hold.name === name);
   }
 
-  protected waitOn(wait: Wait): void {
-    this.settle(wait.set?.names[0] ?? wait.name);
-    if (!this.waits.includes(wait)) return;
-    if (this.waitIsDue(wait)) this.endDueWait(wait);
-    else if (wait.ownsLease) this.renew(wait.leaseId);
+  protected holdToEnter(
+    { name, reentryKey = "none" }: Pick<Wait, "name" | "reentryKey">,
+    principal: string | null,
+  ): Hold | undefined {
+    return this.holdersOf(name).find((one) => {
+      const lease = this.leases.find(({ id }) => id === one.leaseId);
+      return one.reentryKey === reentryKey && !lease.orphaned && lease.principal === principal;
+    });
   }
 
   protected renew(leaseId: LeaseId): Lease | undefined {
@@ -265,6 +268,7 @@ export abstract class NaiveLocks extends NaiveStore {
       const wait = isHold ? queue.find((one) => !this.waitIsDue(one)) : queue[0];
       if (wait === undefined || !admits(holders, wait.limit)) return;
       if (!isHold && (newest === undefined || wait.ticket < after || this.waitIsDue(wait))) return;
+      if (this.holdToEnter(wait, this.lease(wait.leaseId).principal) !== undefined) return;
       after = wait.ticket;
       this.waits = this.waits.filter((one) => one !== wait);
       const granted = this.grant({

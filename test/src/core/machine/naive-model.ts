@@ -62,7 +62,7 @@ export class NaiveModel extends NaiveLocks {
       if (before.fingerprint !== request.fingerprint)
         return err({ kind: "requestMismatch", requestId: request.id });
       const wait = this.waits.find((one) => one.requestId === request.id);
-      if (wait !== undefined) this.waitOn(wait);
+      if (wait !== undefined) this.#waitOn(wait, body as Body<"lockAcquire">, caller?.name ?? null);
       return before.outcome;
     }
     this.caller = caller;
@@ -70,6 +70,18 @@ export class NaiveModel extends NaiveLocks {
     this.caller = null;
     if (request !== null) this.requests.push({ ...request, outcome });
     return outcome;
+  }
+
+  #waitOn(wait: Wait, body: Body<"lockAcquire">, principal: string | null): void {
+    this.settle(wait.set?.names[0] ?? wait.name);
+    if (!this.waits.includes(wait)) return;
+    const hold = this.holdToEnter(wait, principal);
+    if (this.waitIsDue(wait)) this.endDueWait(wait);
+    else if (hold !== undefined) {
+      const outcome = this.#enter(hold, body, wait.ticket);
+      this.endWait(wait, "cancelled");
+      this.answer(wait, outcome);
+    } else if (wait.ownsLease) this.renew(wait.leaseId);
   }
 
   #run(body: CommandBody, requestId: string | null): Outcome {
@@ -347,7 +359,7 @@ export class NaiveModel extends NaiveLocks {
     return ok({ fences, leaseId: mine.id, ttlMs: mine.ttlMs });
   }
 
-  #enter(hold: Hold, { lease, limit, lockDelayMs }: Body<"lockAcquire">): Outcome {
+  #enter(hold: Hold, { lease, limit, lockDelayMs }: Body<"lockAcquire">, ticket = null): Outcome {
     const { leaseId } = hold;
     if (limit < hold.limit || ("leaseId" in lease && lease.leaseId !== leaseId))
       return err({ kind: "alreadyHeld", leaseId });
@@ -363,21 +375,16 @@ export class NaiveModel extends NaiveLocks {
       fence: toFence(hold.fence),
       leaseId,
       ttlMs: (this.renew(leaseId) as Lease).ttlMs,
-      ticket: null,
+      ticket,
       count,
     });
   }
 
   #acquire(body: Body<"lockAcquire">, requestId: string | null): Outcome {
-    const { name, lease, owner, limit, reentryKey = "none" } = body;
+    const { name, lease, owner, limit } = body;
     const refused = this.#leaseRefusal(name, lease);
     const holders = this.holdersOf(name);
-    const entered = holders.find(
-      (one) =>
-        one.reentryKey === reentryKey &&
-        !this.lease(one.leaseId)?.orphaned &&
-        this.lease(one.leaseId)?.principal === (this.caller?.name ?? null),
-    );
+    const entered = this.holdToEnter(body, this.caller?.name ?? null);
     if (entered !== undefined) return this.#enter(entered, body);
     if (refused !== undefined) return refused;
     const queue = this.waits.filter((wait) => wait.name === name);

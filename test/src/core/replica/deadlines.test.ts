@@ -173,7 +173,7 @@ describe("a pending request settles", () => {
   });
 
   test("at shutdown: a lock wait, which can be resumed on another node", () => {
-    const waits = new LockWaits();
+    const waits = new LockWaits(() => []);
     let lost = 0;
     const wait = { name: "l", ticket: 1 as Ticket, leaseId: "l1" as LeaseId, ownTtlMs: null };
     waits.add(

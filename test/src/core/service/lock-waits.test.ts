@@ -58,7 +58,7 @@ describe("a lock wait", () => {
     },
   ];
   test.each(cases)("ends with $title", ({ change, end }) => {
-    const waits = new LockWaits();
+    const waits = new LockWaits(() => []);
     const ends: LockWaitResult[] = [];
     waits.add(wait, (told) => ends.push(told));
     waits.publish(batch(change));
@@ -67,7 +67,7 @@ describe("a lock wait", () => {
   });
 
   test("is not settled after it was cancelled", () => {
-    const waits = new LockWaits();
+    const waits = new LockWaits(() => []);
     const ends: LockWaitResult[] = [];
     waits.add(wait, (told) => ends.push(told)).cancel();
     waits.publish(batch(granted));
@@ -76,7 +76,7 @@ describe("a lock wait", () => {
   });
 
   test("is settled although an earlier and a concurrent wait for its ticket were cancelled", () => {
-    const waits = new LockWaits();
+    const waits = new LockWaits(() => []);
     const ends: string[] = [];
     const add = (name: string) => waits.add(wait, () => ends.push(name));
     const earlier = add("earlier");
@@ -88,8 +88,33 @@ describe("a lock wait", () => {
     expect(ends).toEqual(["kept"]);
   });
 
+  test("retries when its lock is granted with its reentry key, before it sees its own dequeue", () => {
+    const holders = [
+      { fence: 3, reentryKey: "earlier" },
+      { fence: 9, reentryKey: "k" },
+    ];
+    const waits = new LockWaits((name) => (name === "a" ? holders : []));
+    const ends: string[] = [];
+    const add = (title: string, more: object) => {
+      const end = (how: string) => {
+        ends.push(`${title} ${how}`);
+        waiter.cancel();
+      };
+      const waiter = waits.add({ ...wait, ...more }, end.bind(null, "settled"), () =>
+        end("retries"),
+      );
+    };
+    add("granted", { ticket: 6, reentryKey: "k" });
+    add("same key", { reentryKey: "k" });
+    add("other key", { ticket: 10, reentryKey: "earlier" });
+    add("other lock", { ticket: 11, reentryKey: "k", name: "b" });
+    add("no key", { ticket: 12 });
+    waits.publish([...batch({ ...granted, ticket: 6 }), ...batch(dequeued("cancelled"))]);
+    expect(ends).toEqual(["granted settled", "same key retries"]);
+  });
+
   test("renews its own lease while any client waits here, once for all of them", () => {
-    const waits = new LockWaits();
+    const waits = new LockWaits(() => []);
     const renewed: [number, readonly LeaseId[]][] = [];
     const look = (nowMs: number) =>
       waits.renewDue(nowMs, (leaseIds) => renewed.push([nowMs, leaseIds]));
