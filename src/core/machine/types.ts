@@ -47,7 +47,7 @@ export type ConfigRecord = {
   readonly leaseId: LeaseId | null;
   readonly author: string | null;
   readonly comment: string | null;
-  /** The leader's Unix time, for display only. */
+  /** The leader's Unix time. Leases and locks do not depend on it. */
   readonly wallTimeMs: number;
   /** A new value that some clients already use. */
   readonly rollout?: Rollout;

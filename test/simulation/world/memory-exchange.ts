@@ -15,6 +15,10 @@ class MemoryConnection extends Duplex {
   readonly localPort = 2;
   readonly remoteAddress = "10.0.0.2";
 
+  setKeepAlive(): void {
+    // A simulated client never vanishes during a request.
+  }
+
   override _read(): void {
     // The request body is pushed directly, so nothing is read from the socket.
   }

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { Socket } from "node:net";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { callsOf, holdIn, outcomeOf } from "../../../kit/api/calls.ts";
 import { send, type TestApi } from "../../../kit/api/harness.ts";
 import { until } from "../../../kit/until.ts";
@@ -205,6 +206,15 @@ export function describeCoordination(api: () => TestApi): void {
     ]);
     await remove("config/resized");
     expect(await arrive(3)).toBe(202);
+  });
+
+  test("TCP probes a party that waits without polls", async () => {
+    const setKeepAlive = vi.spyOn(Socket.prototype, "setKeepAlive");
+    onTestFinished(() => setKeepAlive.mockRestore());
+    await post("barriers/probed?holdMs=0", { parties: 2 });
+    expect(setKeepAlive).not.toHaveBeenCalledWith(true, 10_000);
+    await post("barriers/probed", { parties: 2 });
+    expect(setKeepAlive).toHaveBeenCalledWith(true, 10_000);
   });
 
   test("a config value is no barrier", async () => {
