@@ -2,7 +2,7 @@
 import { claimsOf } from "../connection/order.ts";
 import type { Transport } from "../connection/transport.ts";
 import type { Turn } from "../connection/turn.ts";
-import type { ClientError, ProblemOf } from "../errors.ts";
+import { type ClientError, isKeyholdProblem, type ProblemOf } from "../errors.ts";
 import { createLeaseClient } from "../locks/leases.ts";
 import { callTimeoutMs, defined, type WriteOptions } from "../options.ts";
 import { err, type Result } from "../result.ts";
@@ -16,7 +16,7 @@ type Expiring = WriteOptions & {
 };
 
 /** Calls `write` with a new lease. Both requests share one turn and one timeout. */
-export async function putExpiring<Options extends Expiring, Written, Failure extends object>(
+export async function putExpiring<Options extends Expiring, Written, Failure>(
   transport: Transport,
   options: Options,
   write: (options: Options, turn: Turn) => Promise<Result<Written, Failure>>,
@@ -41,9 +41,13 @@ export async function putExpiring<Options extends Expiring, Written, Failure ext
 
     const { leaseId } = lease.value;
     const written = await write({ ...options, leaseId, ...limits() }, turn);
-    // Only a rejection proves that the lease has no key, which its end would delete.
-    const status = !written.ok && "status" in written.error ? Number(written.error.status) : 0;
-    if (status >= 400 && status < 500) await leases.revoke(leaseId, limits());
+    // Only a node's rejection proves that the lease has no key, which its end would delete.
+    if (
+      !written.ok &&
+      isKeyholdProblem(written.error) &&
+      Number(Object(written.error).status) < 500
+    )
+      await leases.revoke(leaseId, limits());
     return written;
   } finally {
     turn.leave();

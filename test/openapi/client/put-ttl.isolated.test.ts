@@ -39,21 +39,25 @@ test("a rejected put leaves no lease", async () => {
   expect((await must(leases.list({ owner: "rejected" }))).items).toEqual([]);
 });
 
-test("a put with an unknown outcome keeps its lease, whose end would delete the key", async () => {
-  const losePuts = async (request: Request) => {
-    const response = await fetch(request);
-    if (request.method === "PUT") throw new Error("the response was lost");
-    return response;
-  };
-  const options = {
-    callsOver: "rest",
-    retry: { attemptsMax: 1 },
-    environment: { fetch: losePuts },
-  };
-  const { error } = await connect(options).config.put("unknown", 1, { ttlMs });
-  expect(error.code).toBe("outcome_unknown");
-  expect((await must(connect().config.get("unknown"))).value).toBe(1);
-});
+test.each([
+  ["outcome_unknown", () => Promise.reject(new Error("the response was lost"))],
+  ["bad_response", () => new Response("from a proxy", { status: 404 })],
+])(
+  "a put that fails with %s keeps its lease, whose end would delete the key",
+  async (code, fail) => {
+    const losePuts = async (request: Request) => {
+      const response = await fetch(request);
+      return request.method === "PUT" ? fail() : response;
+    };
+    const options = {
+      callsOver: "rest",
+      retry: { attemptsMax: 1 },
+      environment: { fetch: losePuts },
+    };
+    expect((await connect(options).config.put(code, 1, { ttlMs })).error.code).toBe(code);
+    expect((await must(connect().config.get(code))).value).toBe(1);
+  },
+);
 
 test.each([{ leaseId: "1" }, { requestId: "once" }])("ttlMs with %o throws", async (options) => {
   await expect(connect().config.put("k", 1, { ttlMs, ...options })).rejects.toThrow(
