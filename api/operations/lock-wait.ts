@@ -188,7 +188,13 @@ class Waiter {
     if (cancelled.ok || cancelled.error.kind !== "ticketNotFound") return cancelled.ok;
 
     const hold = await this.#readHold();
-    return hold === null || (hold !== undefined && this.#release(hold));
+    if (hold !== null) return hold !== undefined && this.#release(hold);
+    if (this.#wait.command.reentryKey === undefined) return true;
+
+    // It may have entered the hold of another lease, which only its own outcome shows.
+    const ended = await this.#acquire(0);
+    if (!ended.ok) return finalErrors.has(ended.error.kind) || isDenial(ended.error);
+    return ended.value.kind !== "granted" || this.#release(ended.value);
   }
 
   /**

@@ -1,5 +1,6 @@
 // Parties that vanish or are slow, through the real API in virtual time.
 import { expect, test } from "vitest";
+import { countOf } from "../../src/core/service/service.ts";
 import { scriptedWithRest } from "./scripted-rest.ts";
 
 async function start(parties: number, limits = {}) {
@@ -117,4 +118,27 @@ test("the parties pass although their node's clock is an hour ahead", async () =
   for (const answer of answers) expect((await answer()).body.passed).toBe(true);
   // Three arrivals, two restarts, and the return of one party and then two.
   expect(counter().version).toBe(8);
+});
+
+test("a party that leaves with an old ticket takes back the arrival that has replaced it", async () => {
+  const { near, far, post, poll, pass, counter } = await start(3);
+  const { ticket } = (await poll(near)).body;
+  await pass(31_000);
+  await poll(far);
+  // The party does not get this response.
+  await poll(near, ticket);
+  const left = await post(far, "/v1/barriers/b", { parties: 3, ticket, leave: true })();
+  expect([left.body.passed, countOf(counter())]).toEqual([false, 0]);
+});
+
+test("a party that disconnects while it restarts a round does not arrive", async () => {
+  const { near, far, post, poll, pass, counter } = await start(2);
+  await poll(near);
+  await pass(31_000);
+  const gone = new AbortController();
+  post(far, "/v1/barriers/b", { parties: 2 }, { signal: gone.signal });
+  await pass(200);
+  gone.abort();
+  await pass(2_000);
+  expect([countOf(counter()), counter().version]).toEqual([0, 2]);
 });

@@ -1,6 +1,7 @@
 // Acquires with one reentry key that have to queue, through the real API and SDK in virtual time.
 import { expect, test } from "vitest";
 import { unwrap } from "../../openapi/client/index.ts";
+import { readLock } from "../../src/core/machine/locks/locks.ts";
 import { scriptedWithRest } from "./scripted-rest.ts";
 import { scriptedWithSdk } from "./scripted-sdk.ts";
 
@@ -41,4 +42,25 @@ test("the branches of a unit of work share one hold, even if the leader fails at
     holdersAfterRelease.push(unwrap(await resultOf(other.inspect("l"))).holders.length);
   }
   expect(holdersAfterRelease).toEqual([1, 1, 0]);
+});
+
+test("a request that has entered a hold leaves it again if its node cannot tell its client", async () => {
+  const { near, far, post, take, until, pass, untilQueued, cutOff } = await scriptedWithRest();
+  const { service } = far.process;
+  const count = () => readLock(service.inside.tables, "l").holders[0]?.count;
+  const release = await take();
+  const first = post(far, acquire, terms);
+  await untilQueued();
+  const second = post(near, acquire, terms);
+  await pass(100);
+  const entryIndex = service.status().lastIndex + 2;
+  await release();
+  await until(() => service.status().lastIndex >= entryIndex);
+  cutOff(near, 15_000);
+  expect([await first(), await second()]).toMatchObject([
+    { status: 200 },
+    { body: { code: "outcome_unknown" } },
+  ]);
+  expect(count()).toBe(2);
+  await until(() => count() === 1, 30_000);
 });
