@@ -159,7 +159,7 @@ export function describeOwner(ownership: Ownership, url: string): string {
     : `${url} belongs to store ${stores}`;
 }
 
-/** `replaces` is for a location that may have no file of the new owner. */
+/** Without `replaces`, the command stops no store. */
 export function takeOverCommand(url: string, storeId: string, replaces?: string): string {
   const word = /^[\w@%+=:,./-]+$/.test(url) ? url : `'${url.replaceAll("'", "'\\''")}'`;
   return `keyhold snapshot take-over ${word} --store ${storeId}${replaces === undefined ? "" : ` --replaces ${replaces}`}`;

@@ -90,7 +90,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
           },
           { text: "Stop the nodes of every other store, and keep their data directories." },
           {
-            text: "If the stores share a backup location, make the chosen one its owner. Put its id in place of ID. If the other may still run and must stop, add --replaces with its id:",
+            text: "If the stores share a backup location, make the chosen one its owner. Put its id in place of ID. If the other owns the location, or may still run, add --replaces with its id:",
             command: takeOverCommand(procedure.location ?? "LOCATION", "ID"),
           },
           { text: "Start the nodes of the chosen store that still have their data." },
@@ -111,7 +111,7 @@ export function instructionsOf(procedure: Procedure): Instructions {
           { text: "Run this command again with their endpoints and the backup location." },
         ],
         notes: [
-          `If no client has used store ${procedure.laterId}, as after a trial, keep this store instead: ${takeOverCommand(procedure.location ?? "LOCATION", procedure.storeId)}`,
+          `If no client has used store ${procedure.laterId}, as after a trial, keep this store instead: ${takeOverCommand(procedure.location ?? "LOCATION", procedure.storeId, procedure.laterId)}`,
         ],
         page: replacedPage,
       };

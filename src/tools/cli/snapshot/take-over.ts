@@ -1,7 +1,7 @@
 import { messageOf } from "../../../core/base/assert.ts";
 import { isOutage, openLocation } from "../../../node/backup/catalog.ts";
 import { describeStore, mayWrite, type Ownership } from "../../../node/backup/ownership.ts";
-import { readOwnership, recordTakeover, storesStoppedBy } from "../../../node/backup/takeover.ts";
+import { readOwnership, recordTakeover, unnamedOwner } from "../../../node/backup/takeover.ts";
 import { CommandError, fail } from "../terminal/command-error.ts";
 import { confirm, say } from "../terminal/messages.ts";
 import { type S3Flags, s3SettingsFrom } from "./flags.ts";
@@ -13,8 +13,8 @@ export type TakeOverFlags = S3Flags & {
 };
 
 export async function takeOverLocation(url: string, flags: TakeOverFlags): Promise<void> {
-  const { store: storeId } = flags;
-  if (storeId === flags.replaces || !/^[0-9a-f]{16}$/.test(storeId))
+  const { store: storeId, replaces } = flags;
+  if (storeId === replaces || !/^[0-9a-f]{16}$/.test(storeId))
     fail(
       "usage",
       "--store must be the id of the new store, and --replaces that of the old one. An id has 16 hexadecimal digits",
@@ -23,24 +23,22 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
     const location = openLocation(url, s3SettingsFrom(flags));
     const before = await readOwnership(location);
     const known = new Set([...before.candidates, ...before.users.keys(), ...before.replaced]);
-    const named = flags.replaces ?? storeId;
+    const named = replaces ?? storeId;
     if (!known.has(named))
       fail(
         "usage",
         `${url} has no file of store ${named} (its stores: ${[...known].join(", ") || "none"}). ` +
           "Name the location of the old nodes, the new store in --store, and the old one in --replaces",
       );
-    const replaces = flags.replaces ?? (before.owner === storeId ? undefined : before.owner);
-    const stops = storesStoppedBy(before, { storeId, replaces });
-    // An id without a file may be mistyped. The real new store must not be stopped for it.
-    const unnamed = known.has(storeId) ? undefined : stops.find((id) => id !== replaces);
+    const unnamed = unnamedOwner(before, [storeId, replaces]);
     if (unnamed !== undefined)
       fail(
         "usage",
-        `${url} has no file of store ${storeId}, and belongs to store ${unnamed}. To stop that store, name it in --replaces`,
+        `nothing was changed, because ${url} belongs to store ${describeStore(before, unnamed)}. ` +
+          "If that store must stop, name it in --replaces",
       );
 
-    say(...describePlan(before, storeId, stops));
+    say(...describePlan(before, storeId, replaces));
     // A script has no terminal, and is never asked.
     const asks = flags.yes !== true && process.stdin.isTTY && process.stderr.isTTY;
     if (asks && before.owner !== storeId && !(await confirm("Take over?")))
@@ -65,16 +63,17 @@ export async function takeOverLocation(url: string, flags: TakeOverFlags): Promi
   }
 }
 
-function describePlan(before: Ownership, storeId: string, stops: readonly string[]): string[] {
+function describePlan(before: Ownership, storeId: string, replaces: string | undefined): string[] {
   const describe = (id: string) => describeStore(before, id);
   const spared = [...before.users.keys()].filter(
-    (id) => id !== storeId && !stops.includes(id) && mayWrite(before, id),
+    (id) => id !== storeId && id !== replaces && mayWrite(before, id),
   );
+  const stops = replaces !== undefined && !before.replaced.includes(replaces);
   const own = before.backups.find((backup) => backup.storeId === storeId);
   const ahead = own && before.backups.find(({ revision }) => revision > own.revision);
   return [
     `New owner:    ${describe(storeId)}`,
-    `Will stop:    ${stops.map(describe).join(", ") || "no store"}`,
+    `Will stop:    ${stops ? describe(replaces) : "no store"}`,
     ...spared.map((id) => `Not stopped:  ${describe(id)}, but it loses its backups`),
     ...(ahead === undefined
       ? []

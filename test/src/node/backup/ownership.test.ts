@@ -199,7 +199,9 @@ describe("a location in which 1.3.0 restored a store after a takeover, and witho
   test("lets no setting stop a store that it does not name", async () => {
     const files = new Set(names);
     expect(await claimAs("new", files, "a")).toContain("already replaced");
-    expect(await claimAs("new", files, "c")).toMatch(/would also stop store b.* --store c$/);
+    expect(await claimAs("new", files, "c")).toMatch(
+      /would also stop store b.* --store c --replaces b$/,
+    );
     expect([...files]).toEqual(names);
 
     await takeOverAs("c", files);

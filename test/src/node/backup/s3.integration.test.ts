@@ -225,11 +225,14 @@ describe.skipIf(lacks("minio"))("with MinIO", () => {
       nodes: 1,
       environment: { ...environment, KEYHOLD_RESTORE_FROM: url, KEYHOLD_TAKE_OVER_FROM: storeId },
     });
-    await expectWrite(old, { replacedBy: (await get(next, "/v1/cluster")).storeId });
+    const { storeId: nextId } = await get(next, "/v1/cluster");
+    await expectWrite(old, { replacedBy: nextId });
     await expectWrite(next, accepted);
 
     expect(
-      await keyhold(["snapshot", "take-over", url, "--store", storeId], { env }),
+      await keyhold(["snapshot", "take-over", url, "--store", storeId, "--replaces", nextId], {
+        env,
+      }),
     ).toMatchObject({ status: 0 });
     await expectWrite(next, { replacedBy: storeId });
     await expectWrite(old, accepted);

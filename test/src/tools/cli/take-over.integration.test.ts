@@ -37,7 +37,7 @@ test.for([
   "on a terminal, with %j and the answer %j, the old id takes over: %s",
   async ([flag, answer, acts], context) => {
     const { directory, isChanged } = location();
-    const command = `${process.execPath} ${keyholdMain} snapshot take-over ${directory} --store ${old} ${flag}`;
+    const command = `${process.execPath} ${keyholdMain} snapshot take-over ${directory} --store ${old} --replaces ${production} ${flag}`;
     const terminal = new Terminal(context, command, {});
     if (answer !== undefined) {
       await terminal.shows("Take over? [y/N]");
@@ -53,7 +53,7 @@ test.for([
 
 test("a store that takes over while the question is open is not stopped unannounced", async (context) => {
   const { directory } = location();
-  const command = `${process.execPath} ${keyholdMain} snapshot take-over ${directory} --store ${old}`;
+  const command = `${process.execPath} ${keyholdMain} snapshot take-over ${directory} --store ${old} --replaces ${production}`;
   const terminal = new Terminal(context, command, {});
   await terminal.shows("Take over? [y/N]");
   writeFileSync(join(directory, `keyhold-store-${other}-owns-2-not-${production}`), "");
@@ -65,7 +65,8 @@ test("a store that takes over while the question is open is not stopped unannoun
 
 test("a script is not asked", async () => {
   const { directory } = location();
-  expect(await keyhold(["snapshot", "take-over", directory, "--store", old])).toEqual({
+  const flags = ["--store", old, "--replaces", production];
+  expect(await keyhold(["snapshot", "take-over", directory, ...flags])).toEqual({
     status: 0,
     stdout: "",
     stderr: expect.stringContaining(willStop),
@@ -94,7 +95,7 @@ test("of several stores without an owner, only the one in --replaces is stopped"
 });
 
 test.each([
-  ["a mistyped new id beside the real new store", other, old, `no file of store ${other}`],
+  ["a mistyped new id beside the real new store", other, old, `belongs to store ${production}`],
   ["an old id that the location lacks", production, other, `no file of store ${other}`],
   ["one id for both", old, old, "--store must be the id of the new store"],
   ["a placeholder", "NEW_ID", production, "16 hexadecimal digits"],

@@ -476,6 +476,13 @@ test("a shell reads a backup's path in the commands as it is", () => {
   );
 });
 
+test("the command that keeps a replaced store names the store that it stops", async () => {
+  const procedure = chooseProcedure(await situationOf([down, down, old(replaced)], { backups }));
+  expect(instructionsOf(procedure).notes).toEqual([
+    expect.stringMatching(/take-over \/b --store old --replaces new$/),
+  ]);
+});
+
 test.each(["quorum-loss", "restore", "start-empty"])("%s has a step for the fences", (name) => {
   const given = { location: "/b", backup: oldBackup, survivors: [], unusable: [] };
   expect(instructionsOf(kind(name, given)).steps).toContainEqual({
