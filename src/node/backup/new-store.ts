@@ -8,7 +8,7 @@ import { readIdentity } from "../storage/identity-file.ts";
 import { readCatalog } from "./catalog.ts";
 import { noLineage, readLineage, writeLineage } from "./lineage-file.ts";
 import type { Location } from "./location.ts";
-import type { StoreOrigin } from "./ownership.ts";
+import { markPrefix, ownershipOf, type StoreOrigin } from "./ownership.ts";
 import { foundingBlocker } from "./restore-check.ts";
 import { claim } from "./takeover.ts";
 
@@ -82,7 +82,12 @@ export async function admitOfflineStore(
     const catalog = await readCatalog(location);
     // Another of its nodes has passed this check.
     if (catalog.backups.some((backup) => backup.storeId === storeId)) return undefined;
-    const listings = [{ node, url: location.url, catalog }];
+    // A takeover by the command gives up no backups, so it must not hide the earlier owner.
+    const hasClaimed = ownershipOf(catalog).users.has(storeId);
+    const names = catalog.names.filter(
+      (name) => hasClaimed || !name.startsWith(markPrefix + storeId),
+    );
+    const listings = [{ node, url: location.url, catalog: { ...catalog, names } }];
     const wait = foundingBlocker({ ...founding, node, abandonStore }, listings);
     return wait && { ...wait, detail: `${wait.detail}. A restore needs empty data directories` };
   });

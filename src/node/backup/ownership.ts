@@ -123,24 +123,20 @@ export function backupFor(
 }
 
 /**
- * The newest backup of each candidate whose data a cluster would lack if it started from `origin`,
- * or empty. The highest revision is first.
+ * The newest backup of each candidate whose data a cluster would lack if it started from the store
+ * `originId`, or empty. Revisions do not order two stores: a clone starts far above production, and
+ * lacks all its later writes.
  */
 export function backupsLeftOut(
   ownership: Ownership,
-  origin: Pick<ListedBackup, "storeId" | "revision"> | undefined,
+  originId: string | undefined,
 ): readonly ListedBackup[] {
-  const { backups, candidates, replaced } = ownership;
+  const { backups, candidates } = ownership;
   // An operator who starts from one of several candidates has chosen it.
-  if (origin !== undefined && candidates.includes(origin.storeId)) return [];
-  const isLater = ({ storeId, revision }: ListedBackup) =>
-    origin === undefined ||
-    (storeId !== origin.storeId &&
-      (replaced.includes(origin.storeId) || revision > origin.revision));
+  if (originId !== undefined && candidates.includes(originId)) return [];
   return candidates
     .flatMap((id) => backups.find((one) => one.storeId === id) ?? backupFor(ownership, id) ?? [])
-    .filter(isLater)
-    .sort((a, b) => b.revision - a.revision);
+    .filter(({ storeId }) => storeId !== originId);
 }
 
 /** A store's id, with the age of its newest backup. A recent one shows that the store runs. */

@@ -10,6 +10,7 @@ import {
   backupsLeftOut,
   type Catalog,
   describeOwner,
+  describeStore,
   type ListedBackup,
   ownershipOf,
 } from "./ownership.ts";
@@ -48,16 +49,21 @@ export function foundingBlocker(
   const { origin } = founding;
   if (origin === undefined) return emptyStartBlocker(founding, listings);
   return (
-    laterStoreBlocker(origin, founding, listings) ?? laterBackupBlocker(origin, founding, listings)
+    otherStoreBlocker(origin, founding, listings) ?? laterBackupBlocker(origin, founding, listings)
   );
 }
 
-/** The newest backup of a current store that a cluster would lack if it started from `origin`. */
-function laterStore(
-  origin: Origin | undefined,
+/** A backup of a current store that the cluster would lack, and that no setting gives up. */
+function otherStore(
+  { origin, abandonStore }: Founding,
   listings: readonly Listing[],
 ): Sighting | undefined {
-  return newestIn(listings, ({ catalog }) => backupsLeftOut(ownershipOf(catalog), origin)[0]);
+  return newestIn(listings, ({ catalog }) => {
+    const ownership = ownershipOf(catalog);
+    // Of several stores in one location, the operator abandons one.
+    if (ownership.candidates.includes(abandonStore)) return undefined;
+    return backupsLeftOut(ownership, origin?.storeId).find((one) => one.storeId !== abandonStore);
+  });
 }
 
 /** The newest backup of the origin's own store that is ahead of it. */
@@ -94,20 +100,13 @@ function newestIn(
     .sort((a, b) => b.backup.revision - a.backup.revision)[0];
 }
 
-function emptyStartBlocker(
-  { abandonStore }: Founding,
-  listings: readonly Listing[],
-): Wait | undefined {
-  // Of several stores in one location, the operator abandons one.
-  const others = listings.filter(
-    ({ catalog }) => !ownershipOf(catalog).candidates.includes(abandonStore),
-  );
-  const latest = laterStore(undefined, others);
-  if (latest === undefined || latest.backup.storeId === abandonStore) return undefined;
+function emptyStartBlocker(founding: Founding, listings: readonly Listing[]): Wait | undefined {
+  const other = otherStore(founding, listings);
+  if (other === undefined) return undefined;
 
-  const { url, catalog } = latest.listing;
+  const { url, catalog } = other.listing;
   const ownership = ownershipOf(catalog);
-  const { storeId, revision } = latest.backup;
+  const { storeId, revision } = other.backup;
   // A script may copy the id from this message, so it has one only if there is no choice.
   const id = ownership.owner ?? "ID";
   return {
@@ -120,20 +119,21 @@ function emptyStartBlocker(
   };
 }
 
-function laterStoreBlocker(
+function otherStoreBlocker(
   origin: Origin,
-  { node, abandonStore, chosenBy }: Founding,
+  founding: Founding,
   listings: readonly Listing[],
 ): Wait | undefined {
-  const latest = laterStore(origin, listings);
-  if (latest === undefined || latest.backup.storeId === abandonStore) return undefined;
-  const { storeId, revision } = latest.backup;
-  const first = chosenBy === "log" ? "move all data directories away and " : "";
+  const other = otherStore(founding, listings);
+  if (other === undefined) return undefined;
+  const { url, catalog } = other.listing;
+  const { storeId } = other.backup;
+  const first = founding.chosenBy === "log" ? "move all data directories away and " : "";
   return {
     reason: "other_store",
     detail:
-      `${latest.listing.url} holds backups of store ${storeId}, up to revision ${revision}, which is later than store ${origin.storeId} that this cluster is set to start from. ` +
-      `To restore the later store, ${first}${howToRestore(latest, node)}. To start without its data, set KEYHOLD_ABANDON_STORE=${storeId}`,
+      `${url} holds backups of store ${describeStore(ownershipOf(catalog), storeId)}, but this cluster is set to start from store ${origin.storeId}. ` +
+      `To restore store ${storeId}, ${first}${howToRestore(other, founding.node)}. To start without its data, set KEYHOLD_ABANDON_STORE=${storeId}`,
   };
 }
 

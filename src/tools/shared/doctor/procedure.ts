@@ -221,31 +221,22 @@ function startNodes(
  * and a drill has the highest revision.
  */
 function contendersOf(store: Store, situation: Situation): readonly string[] {
-  const backups = knownBackups(situation);
-  const revision = Math.max(
-    store.best.revision,
-    backups.find(({ storeId }) => storeId === store.id)?.revision ?? 0,
-  );
   const addresses = store.best.members.map(({ apiUrl }) => apiUrl);
   const isPredecessor = ({ hasLeader, best }: Store) =>
     store.hasLeader &&
     hasQuorum(store) &&
     !hasLeader &&
-    revision - best.revision >= successorGapMin &&
+    store.best.revision - best.revision >= successorGapMin &&
     best.members.some(({ apiUrl }) => addresses.includes(apiUrl));
   const running = situation.stores.slice(1).flatMap((other) => {
     if (other.replacedBy === store.id || isPredecessor(other)) return [];
     return [other.replacedBy ?? other.id];
   });
-  return [...new Set([...running, ...contendersInLocation(store, revision, situation)])];
+  return [...new Set([...running, ...contendersInLocation(store, situation)])];
 }
 
-function contendersInLocation(
-  store: Store,
-  revision: number,
-  situation: Situation,
-): readonly string[] {
-  const { listing } = situation;
+function contendersInLocation(store: Store, situation: Situation): readonly string[] {
+  const { listing, stores } = situation;
   const names = listing?.ok === true ? listing.value.names : [];
   const ownership = ownershipOf({ backups: knownBackups(situation), names });
   if (ownership.replaced.includes(store.id)) return ownership.candidates;
@@ -254,10 +245,9 @@ function contendersInLocation(
   // Only a listing shows a takeover, and a node that reports an owner has made one.
   if (listing?.ok !== true && situation.reported?.owner === store.id) return [];
 
-  const others = { ...ownership, candidates: ownership.candidates.filter((id) => id !== store.id) };
-  return backupsLeftOut(others, { storeId: store.id, revision: revision + successorGapMin }).map(
-    ({ storeId }) => storeId,
-  );
+  const stopped = stores.filter(({ replacedBy }) => replacedBy !== undefined).map(({ id }) => id);
+  const candidates = ownership.candidates.filter((id) => id !== store.id && !stopped.includes(id));
+  return backupsLeftOut({ ...ownership, candidates }, store.id).map(({ storeId }) => storeId);
 }
 
 function withoutLeader(store: Store, situation: Situation): Procedure {
@@ -394,7 +384,7 @@ function findBackups(situation: Situation, { needsVerified = false } = {}): Proc
   if (!listing.ok) return { ...search, why: "unlisted" };
 
   const { backups } = listing.value;
-  if (seen !== undefined && !backups.some(({ revision }) => revision >= seen.revision))
+  if (seen && !backups.some((one) => one.storeId === seen.storeId && one.revision >= seen.revision))
     return { ...search, why: "incomplete" };
   // A mount point without its file system lists as empty.
   const isUseful = backups.some(({ isVerified }) => isVerified || !needsVerified);

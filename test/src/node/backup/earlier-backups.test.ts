@@ -199,9 +199,59 @@ test.each([
   },
 );
 
-test("any snapshot of the latest store may be restored, and one that is later than all backups", async () => {
-  for (const file of [nameOf(second, 4_000), nameOf(third, 9_000)])
-    expect((await started({ file, to: twoStores, takeOverFrom: second })).wait()).toBeUndefined();
+test("any snapshot of the current store may be restored", async () => {
+  const file = nameOf(second, 4_000);
+  expect((await started({ file, to: twoStores, takeOverFrom: second })).wait()).toBeUndefined();
+});
+
+test("the backup of a store's origin may be restored until the store has its own", async () => {
+  const marks = [`${second}-from-${first}-r5000`, `${second}-owns-1-not-${first}`];
+  const to = [...verified(first, 70), ...marks.map((mark) => `keyhold-store-${mark}`)];
+  const nodes = await started({ from: to, to, takeOverFrom: second });
+  expect(nodes.firstState().value.snapshot.name).toBe(nameOf(first, 70));
+});
+
+test.each([
+  ["location", { from: [...verified(third, 9_000), `keyhold-store-${third}-from-${first}-r8000`] }],
+  ["file", { file: nameOf(third, 9_000) }],
+  ["log", { log: third, recoverStore: third }, { storeId: third, revision: 9_000 }],
+])(
+  "a clone's %s replaces production only if that is abandoned, despite its higher revision",
+  async (_, source, log) => {
+    const to = verified(first, 70);
+    for (const [own, peer] of [
+      [to, undefined],
+      [undefined, to],
+    ]) {
+      const firstState = async (abandonStore) => {
+        const founder = { ...source, to: own, takeOverFrom: first, abandonStore };
+        const nodes = await started(founder, { to: peer });
+        return nodes.wait() === undefined ? nodes.firstState(log) : nodes.agree();
+      };
+      for (const abandonStore of ["", third])
+        expect((await firstState(abandonStore)).error).toEqual({
+          reason: "other_store",
+          detail: expect.stringMatching(
+            `^/to holds backups of store ${first} .*from store ${third}.*_ABANDON_STORE=${first}$`,
+          ),
+        });
+      expect((await firstState(first)).value.origin.storeId).toBe(third);
+    }
+  },
+);
+
+test.each([
+  ["a restore", { file: nameOf(third, 1) }],
+  ["an empty start", {}],
+])("%s that abandons one store gives up no other with a lower revision", async (_, source) => {
+  // The owner has no backup yet, so its data is that of its origin.
+  const heir = "4".repeat(16);
+  const marks = [`${heir}-from-${second}-r6000`, `${heir}-owns-1-not-${second}`];
+  const to = [...verified(second, 5_000), ...marks.map((mark) => `keyhold-store-${mark}`)];
+  const founder = { ...source, to, abandonStore: second, takeOverFrom: heir };
+  expect((await started(founder, {})).wait()).toBeUndefined();
+  const nodes = await started(founder, { from: verified(first, 70) });
+  expect(nodes.wait().detail).toContain(`KEYHOLD_ABANDON_STORE=${first}`);
 });
 
 test("a restore from several stores without a takeover waits until it names one", async () => {

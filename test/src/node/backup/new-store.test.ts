@@ -72,3 +72,21 @@ test("a later backup does not hold up a node whose store already makes backups",
   const files = new Set([...backupFiles("old", 8), byCommand, ...backupFiles("new", 10_000)]);
   expect(await (await madeOffline())(files)).toBe("starts");
 });
+
+test("a takeover by the command does not give up production's backups for a clone's data", async () => {
+  const files = new Set([...backupFiles("old", 7), "keyhold-store-new-alone", byCommand]);
+  const start = await madeOffline({ storeId: "clone", revision: 9_000 });
+  expect(await start(files)).toMatchObject({
+    reason: "other_store",
+    detail: expect.stringContaining("KEYHOLD_ABANDON_STORE=old"),
+  });
+  expect(await start(files, { abandonStore: "old" })).toBe("starts");
+});
+
+test("the other nodes of a store start once one has given up the earlier store", async () => {
+  const files = new Set(backupFiles("old", 7));
+  const clone = { storeId: "clone", revision: 9_000 };
+  const [first, second] = [await madeOffline(clone), await madeOffline(clone)];
+  expect(await first(files, { abandonStore: "old", takeOverFrom: "old" })).toBe("starts");
+  expect(await second(files)).toBe("starts");
+});

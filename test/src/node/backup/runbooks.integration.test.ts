@@ -391,7 +391,7 @@ test.for(["a directory", "S3"])(
     site.start(n1, n2, n3);
     await site.untilWaiting(
       n1,
-      new RegExp(`which is later than .*KEYHOLD_ABANDON_STORE=${site.storeId}`),
+      new RegExp(`is set to start from store .*KEYHOLD_ABANDON_STORE=${site.storeId}`),
     );
     revision = await site.backedUpRevision();
     await site.runOnAll("restore");
