@@ -23,8 +23,8 @@ export type LocationCheckOptions = {
 
 /**
  * Applies the ownership of its backup location to a node that runs. A takeover stops the node, and
- * only a later one lets it serve again. Any other owner costs it only its backups. A failed or an
- * empty listing changes nothing.
+ * only a later one lets it serve again. Any other owner costs it only its backups. A failed, empty or
+ * stale listing changes nothing.
  */
 export class LocationCheck {
   status: Pick<BackupStatus, "owner" | "rivalStores"> = {};
@@ -92,7 +92,12 @@ export class LocationCheck {
     const { location, storeId, onLineage, logger, signal } = this.#options;
     const ownership = await readOwnership(location);
     signal.throwIfAborted();
-    const { owner } = ownership;
+    const { owner, takenBy = owner } = ownership;
+    if (isStale(ownership, this.#lineage, storeId))
+      throw new Error(
+        `${describeOwner(ownership, location.url)}, but this node has seen a later takeover. ` +
+          `If the location does not catch up, and clients must use this store, run: ${takeOverCommand(location.url, storeId, takenBy)}`,
+      );
     const rivalStores = rivalsOf(ownership, storeId);
     for (const rival of rivalStores.filter((id) => !this.status.rivalStores?.includes(id)))
       logger.warn(
@@ -110,15 +115,29 @@ export class LocationCheck {
   }
 }
 
-/** Undefined if nothing changes. A listing may be stale, so only a later takeover revokes a stop. */
+/**
+ * Whether a listing shows a store as current that a later takeover has replaced. A lower number alone
+ * does not show that: in a new or an emptied location, only a clock orders the takeovers.
+ */
+function isStale(
+  { owner, takenBy = owner, takeover, replaced }: Ownership,
+  known: Lineage,
+  storeId: string,
+): boolean {
+  if (takenBy === undefined || takeover >= known.takeover) return false;
+  return known.replaced?.includes(takenBy) ?? replaced.includes(storeId);
+}
+
+/** Undefined if nothing changes. Only a later takeover revokes a stop. */
 function lineageAfter(
   { replacedBy, takeover: seen }: Lineage,
   { takenBy, takeover, replaced }: Ownership,
   storeId: string,
 ): Lineage | undefined {
   if (replacedBy !== null && takeover <= seen) return undefined;
-  if (replaced.includes(storeId)) return { replacedBy: takenBy ?? null, takeover };
-  return replacedBy !== null && takenBy === storeId ? { replacedBy: null, takeover } : undefined;
+  if (replaced.includes(storeId)) return { replacedBy: takenBy ?? null, takeover, replaced };
+  const isNew = takenBy === storeId && takeover > seen;
+  return isNew ? { replacedBy: null, takeover, replaced } : undefined;
 }
 
 /** The stores to alert about: those that keep this one from writing, or that write beside it. */

@@ -5,7 +5,7 @@
  * - `PEERS`: the last known incarnation of every other node
  * - `KEYS`: the data keys, if the directory is encrypted
  * - `HIGH-WATER`: a lower bound on the end of the log
- * - `LINEAGE`: the store that has replaced the node's own, or the origin of one that was made offline
+ * - `LINEAGE`: the last takeover by or from the node's store, or the origin of one made offline
  * - `RECOVERY`: a pending request of `keyhold recover`
  * - `LOCK`: held by the owning process
  * - `DAMAGED`: names a state with a corrupt record, until that state is set aside

@@ -1,7 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { findInCatalog, readCatalog } from "../../../../src/node/backup/catalog.ts";
+import { readLineage, writeLineage } from "../../../../src/node/backup/lineage-file.ts";
 import { LocationUnavailable } from "../../../../src/node/backup/location.ts";
 import { claim, readOwnership, recordTakeover } from "../../../../src/node/backup/takeover.ts";
+import { memoryDirectory } from "../../../kit/temporary-directory.ts";
 import { backupFiles, memoryLocation, startCheck } from "./memory-location.ts";
 
 const claimAs = (storeId, files, takeOverFrom = "") =>
@@ -128,6 +130,73 @@ describe("a store that runs", () => {
     await check.check();
     expect(node.lineage.replacedBy).toBeNull();
     await expect(check.permitBackup()).rejects.toThrow("no route");
+  });
+});
+
+describe("a store that has taken its location back", () => {
+  const history = [
+    ...backupFiles("first", 7),
+    "keyhold-store-own-owns-4-not-first",
+    "keyhold-store-trial-owns-5-not-own",
+    "keyhold-store-own-owns-6-not-trial",
+  ];
+
+  /** What a node reads from its data directory after it has listed the whole history. */
+  async function remembered() {
+    const [node, dataDir] = [{ storeId: "own" }, memoryDirectory()];
+    await startCheck(node, memoryLocation(new Set(history))).check();
+    await writeLineage(dataDir, "own", node.lineage);
+    return readLineage(dataDir, "own");
+  }
+
+  test.each([
+    ["trial", history.slice(0, -1)],
+    ["first", history.slice(0, 2)],
+  ])("serves on, and sees no rival, while a stale listing belongs to %s", async (owner, stale) => {
+    const [node, files] = [{ storeId: "own" }, new Set(history)];
+    const check = startCheck(node, memoryLocation(files));
+    await check.check();
+    for (const name of history.slice(stale.length)) files.delete(name);
+    await expect(check.permitBackup()).rejects.toThrow(
+      RegExp(`has seen a later takeover.* --store own --replaces ${owner}$`),
+    );
+    expect([node.lineage.replacedBy, check.status]).toEqual([null, { owner: "own" }]);
+    expect(await checked("own", files, await remembered()), "after a restart").toEqual({
+      replacedBy: null,
+      mayBackUp: false,
+    });
+
+    for (const name of history) files.add(name);
+    await check.permitBackup();
+  });
+
+  test("is not stopped again if 2.0.0 has stored only the number of its takeover", async () => {
+    const lineage = { replacedBy: null, takeover: 6 };
+    expect((await checked("own", new Set(history.slice(0, -1)), lineage)).replacedBy).toBeNull();
+    expect((await checked("own", new Set(), lineage)).mayBackUp).toBe(true);
+  });
+
+  test("makes backups in a new or an emptied location, and alerts in another store's", async () => {
+    expect((await checked("own", new Set(), await remembered())).mayBackUp).toBe(true);
+    const foreign = new Set(["keyhold-store-other-owns-2"]);
+    expect((await checked("own", foreign, await remembered())).rivalStores).toEqual(["other"]);
+  });
+
+  test.each([
+    ["a later takeover", "trial", [...history, "keyhold-store-trial-owns-7-not-own"]],
+    ["one at the same moment", "first", [...history, "keyhold-store-first-owns-6-not-trial"]],
+    ["one with a slow clock in a new location", "next", ["keyhold-store-next-owns-2-not-own"]],
+  ])("is stopped by %s", async (_, replacedBy, names) => {
+    expect(await checked("own", new Set(names), await remembered())).toMatchObject({ replacedBy });
+  });
+
+  test("does not forget its takeover for an earlier one of its own, or write it again", async () => {
+    const lineage = await remembered();
+    for (const names of [history.slice(0, 3), history]) {
+      const node = { storeId: "own", lineage };
+      await startCheck(node, memoryLocation(new Set(names))).check();
+      expect(node.lineage).toBe(lineage);
+    }
   });
 });
 
