@@ -30,11 +30,14 @@ export function directoryLocation(url: string, helper = backups): Location {
         const names = await calls.call("readdir", directory).catch(explainMissing);
         const files = [];
         for (const name of names.filter((each) => each.startsWith(prefix))) {
-          // Another node may remove it meanwhile.
+          // Another node may remove it meanwhile. It stays listed, because the remaining names could
+          // show a state that the location never had, such as one without its owner's files.
           const found = await calls.call("stat", join(directory, name)).catch(ignoring("ENOENT"));
-          if (found && (found.mode & constants.S_IFMT) === constants.S_IFREG)
-            files.push({ name, bytes: found.size });
+          if (found === undefined || (found.mode & constants.S_IFMT) === constants.S_IFREG)
+            files.push({ name, bytes: found?.size ?? 0 });
         }
+        // If the directory is deleted while it is read, the names end early without an error.
+        await calls.call("stat", directory).catch(explainMissing);
         return files;
       }),
     async *read(name) {

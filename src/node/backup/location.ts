@@ -7,7 +7,7 @@ export type Location = {
   readonly url: string;
   /**
    * The files whose names start with `prefix`. An empty result means that there are none: every
-   * failure rejects.
+   * failure rejects. A file that is removed meanwhile may be listed with 0 bytes.
    */
   list(prefix: string): Promise<readonly { readonly name: string; readonly bytes: number }[]>;
   read(name: string): AsyncIterable<Uint8Array>;
