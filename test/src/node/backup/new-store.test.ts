@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { noLineage, writeLineage } from "../../../../src/node/backup/lineage-file.ts";
 import { LocationUnavailable } from "../../../../src/node/backup/location.ts";
-import { admitOfflineStore } from "../../../../src/node/backup/new-store.ts";
+import { admitOfflineStore, awaitOwnership } from "../../../../src/node/backup/new-store.ts";
 import { memoryDirectory } from "../../../kit/temporary-directory.ts";
 import { backupFiles, memoryLocation } from "./memory-location.ts";
 
@@ -21,7 +21,7 @@ async function madeOffline(origin = { storeId: "old", revision: 7 }, abandonStor
   return async (files, { before, ...settings } = {}) => {
     const stopping = new AbortController();
     const founder = {
-      location: memoryLocation(files, before),
+      location: files && memoryLocation(files, before),
       logger: { info() {}, warn() {} },
       signal: stopping.signal,
       onWaiting: (wait) => stopping.abort(wait),
@@ -89,4 +89,32 @@ test("the other nodes of a store start once one has given up the earlier store",
   const [first, second] = [await madeOffline(clone), await madeOffline(clone)];
   expect(await first(files, { abandonStore: "old", takeOverFrom: "old" })).toBe("starts");
   expect(await second(files)).toBe("starts");
+});
+
+test("a node that makes no backups starts at once", async () => {
+  expect(await (await madeOffline())(undefined)).toBe("starts");
+});
+
+test("a founder that is stopped during its claim does not start", async () => {
+  const stopping = new AbortController();
+  const location = memoryLocation(new Set(), async () => stopping.abort(new Error("stopped")));
+  await expect(
+    awaitOwnership({ storeId: "new", takeOverFrom: "" }, { location, signal: stopping.signal }),
+  ).rejects.toThrow("stopped");
+});
+
+test("a founder of an empty store waits beside an owner, and logs how to replace it", async () => {
+  const [stopping, logged] = [new AbortController(), []];
+  const founder = {
+    location: memoryLocation(new Set(["keyhold-store-old"])),
+    logger: { warn: (_, message) => logged.push(message) },
+    signal: stopping.signal,
+    onWaiting: (wait) => stopping.abort(wait),
+  };
+  await expect(awaitOwnership({ storeId: "new", takeOverFrom: "" }, founder)).rejects.toMatchObject(
+    { cause: { reason: "other_store" } },
+  );
+  expect(logged).toEqual([
+    expect.stringMatching(/belongs to store old .*first empty this cluster's data directories$/),
+  ]);
 });
