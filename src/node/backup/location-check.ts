@@ -24,7 +24,7 @@ export type LocationCheckOptions = {
 /**
  * Applies the ownership of its backup location to a node that runs. A takeover stops the node, and
  * only a later one lets it serve again. Any other owner costs it only its backups. A failed, empty or
- * stale listing changes nothing.
+ * stale listing neither stops it nor starts it.
  */
 export class LocationCheck {
   status: Pick<BackupStatus, "owner" | "rivalStores"> = {};
@@ -93,11 +93,6 @@ export class LocationCheck {
     const ownership = await readOwnership(location);
     signal.throwIfAborted();
     const { owner, takenBy = owner } = ownership;
-    if (isStale(ownership, this.#lineage, storeId))
-      throw new Error(
-        `${describeOwner(ownership, location.url)}, but this node has seen a later takeover. ` +
-          `If the location does not catch up, and clients must use this store, run: ${takeOverCommand(location.url, storeId, takenBy)}`,
-      );
     const rivalStores = rivalsOf(ownership, storeId);
     for (const rival of rivalStores.filter((id) => !this.status.rivalStores?.includes(id)))
       logger.warn(
@@ -105,6 +100,12 @@ export class LocationCheck {
         "another store uses this backup location, and both may grant the same lock. Run keyhold doctor",
       );
     this.status = { ...(owner && { owner }), ...(rivalStores.length > 0 && { rivalStores }) };
+    // The rivals are reported first, because a replaced store may also have claimed an emptied location.
+    if (isStale(ownership, this.#lineage, storeId))
+      throw new Error(
+        `${describeOwner(ownership, location.url)}, but this node has seen a later takeover. ` +
+          `If the location does not catch up, and clients must use this store, run: ${takeOverCommand(location.url, storeId, takenBy)}`,
+      );
 
     const next = lineageAfter(this.#lineage, ownership, storeId);
     if (next !== undefined) {

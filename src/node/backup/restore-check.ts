@@ -3,7 +3,8 @@
  * compares the first state with every backup that any node can see, and lets the cluster start from
  * less only if a setting says so. It does no I/O.
  *
- * Each location is judged by its own files, because each has its own owner.
+ * Each location is judged by its own files, because each has its own owner. Only a later takeover in
+ * another location shows that this owner is replaced.
  */
 import type { Wait } from "../../core/base/waiting.ts";
 import {
@@ -58,8 +59,12 @@ function otherStore(
   { origin, abandonStore }: Founding,
   listings: readonly Listing[],
 ): Sighting | undefined {
+  const all = listings.map(({ catalog }) => ownershipOf(catalog));
   return newestIn(listings, ({ catalog }) => {
-    const ownership = ownershipOf(catalog);
+    const own = ownershipOf(catalog);
+    // A takeover may have reached only some of the nodes' locations.
+    const replaced = all.flatMap((one) => (one.takeover > own.takeover ? one.replaced : []));
+    const ownership = { ...own, candidates: own.candidates.filter((id) => !replaced.includes(id)) };
     // Of several stores in one location, the operator abandons one.
     if (ownership.candidates.includes(abandonStore)) return undefined;
     return backupsLeftOut(ownership, origin?.storeId).find((one) => one.storeId !== abandonStore);

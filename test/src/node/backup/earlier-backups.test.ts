@@ -204,6 +204,17 @@ test("any snapshot of the current store may be restored", async () => {
   expect((await started({ file, to: twoStores, takeOverFrom: second })).wait()).toBeUndefined();
 });
 
+test("a location that has missed a takeover is no reason to restore the replaced store", async () => {
+  const waitBeside = async (peer) =>
+    (await started({ from: twoStores, to: twoStores, takeOverFrom: second }, peer)).wait();
+  const old = verified(first, 70);
+  const advice = `To restore store ${first}`;
+  expect(await waitBeside({ from: old })).toBeUndefined();
+  expect((await waitBeside({ to: old })).detail).not.toContain(advice);
+  const takenBack = [...old, `keyhold-store-${first}-owns-2`];
+  expect((await waitBeside({ from: takenBack })).detail).toContain(advice);
+});
+
 test("the backup of a store's origin may be restored until the store has its own", async () => {
   const marks = [`${second}-from-${first}-r5000`, `${second}-owns-1-not-${first}`];
   const to = [...verified(first, 70), ...marks.map((mark) => `keyhold-store-${mark}`)];

@@ -150,9 +150,9 @@ describe("a store that has taken its location back", () => {
   }
 
   test.each([
-    ["trial", history.slice(0, -1)],
-    ["first", history.slice(0, 2)],
-  ])("serves on, and sees no rival, while a stale listing belongs to %s", async (owner, stale) => {
+    ["trial", history.slice(0, -1), undefined],
+    ["first", history.slice(0, 2), ["first"]],
+  ])("serves on while a stale listing belongs to %s", async (owner, stale, rivalStores) => {
     const [node, files] = [{ storeId: "own" }, new Set(history)];
     const check = startCheck(node, memoryLocation(files));
     await check.check();
@@ -160,10 +160,12 @@ describe("a store that has taken its location back", () => {
     await expect(check.permitBackup()).rejects.toThrow(
       RegExp(`has seen a later takeover.* --store own --replaces ${owner}$`),
     );
-    expect([node.lineage.replacedBy, check.status]).toEqual([null, { owner: "own" }]);
+    expect([node.lineage.replacedBy, check.status]).toEqual([null, { owner, rivalStores }]);
     expect(await checked("own", files, await remembered()), "after a restart").toEqual({
       replacedBy: null,
       mayBackUp: false,
+      owner,
+      rivalStores,
     });
 
     for (const name of history) files.add(name);
