@@ -48,7 +48,10 @@ test.each(
     [(c) => c.locks.acquire("a", { ttlMs: "15s" }), "options.ttlMs is a string: it must be a"],
     [(c) => c.locks.acquire("a", { ttlMs, waitMs: "5000" }), "options.waitMs is a string"],
     [(c) => c.locks.acquire("a", 5_000), "options is 5000: it must be an object such as { ttlMs,"],
-    [(c) => c.locks.using("a", work, { ttlMs }), "in locks.using(name, options, work), options is a function"],
+    [
+      (c) => c.locks.using("a", work, { ttlMs }),
+      "in locks.using(name, options, work), options is a function",
+    ],
     [(c) => c.locks.using("a", { ttlMs }, Promise.resolve()), "work is a promise"],
     [(c) => c.locks.acquireAll("abc", { ttlMs }), "names is a string: it must be an array"],
     [(c) => c.locks.resume({ ok: true, value: {} }), "token is a Result (pass its value)"],

@@ -59,7 +59,7 @@ export const exits = {
     code: 12,
     by: "client",
     meaning:
-      "`rollback`, `cp` or `import redis` had to leave keys out, and wrote or proposed the others; it names the keys",
+      "`rollback`, `cp` or `import redis` had to leave keys out, and wrote or proposed the others; it names the keys. The keys on a lease, which `cp` always skips, do not count",
   },
   fatal: { code: 70, by: "node", meaning: "the node stopped because it could not continue safely" },
   cannotWrite: {
