@@ -67,7 +67,7 @@ export class WorkCalls {
     if (this.unseen === undefined) return undefined;
     const passed = this.unseen.size === 0 ? undefined : partsOf(returned);
     const first =
-      this.collected ?? this.unseen.values().find(({ result }) => !passed?.has(result.deref()));
+      this.collected ?? [...this.unseen].find(({ result }) => !passed?.has(result.deref()));
     const failure = first && failureIn(first.outcome);
     if (first === undefined || failure === undefined) return undefined;
     first.forget();

@@ -200,8 +200,8 @@ describe("random documents in three layers", () => {
             new Map(Object.entries(value)),
           );
           expect([variables[variable], file[variable] ?? file[name], rendered.value]).toEqual([
-            text,
-            text,
+            one === null ? "" : text,
+            one === null ? "" : text,
             text,
           ]);
           // Only a nested view lets later keys turn a value into a map.

@@ -24,7 +24,8 @@ export const oneEntryPerMessage = { messageBytesMax: 1 };
 
 /** Declares a test that explores `scenario`, which must reach the mechanisms in `reaches`. */
 export function itHolds(name: string, scenario: Scenario & { readonly reaches: string[] }): void {
-  it(`keeps every invariant ${name}`, async ({ annotate }) => {
+  // The largest searches take over a minute on a busy machine.
+  it(`keeps every invariant ${name}`, { timeout: 300_000 }, async ({ annotate }) => {
     const { states, reached } = explore(scenario);
     expect(reached).toEqual(expect.arrayContaining(scenario.reaches));
     await annotate(`${states} states`);

@@ -9,7 +9,7 @@ import { sized } from "../../kit/size.ts";
 import { type CommittedFact, replay } from "../checks/committed-log.ts";
 import { checkSdkDeadlines } from "../checks/sdk-deadline-checks.ts";
 import { followHold } from "../clients/sdk-holds.ts";
-import { holdSamples, type SampleCall, samples } from "../clients/sdk-samples.ts";
+import { samples as commonSamples, holdSamples, type SampleCall } from "../clients/sdk-samples.ts";
 import { scriptedWithSdk } from "../scripted-sdk.ts";
 
 /** The exceptions in docs/guarantees.md: an acquire, and a call that waits for other clients. */
@@ -32,12 +32,22 @@ const signatures = new Map(signaturesIn(clientSignatures));
 const methodOf = (sample: string) => sample.split(" ")[0];
 const methodsOf = (table: object) => [...new Set(Object.keys(table).map(methodOf))].sort();
 /** A signature lists its options when it finds an unknown one. */
+const samples = {
+  ...commonSamples,
+  "config.put with a TTL":
+    ({ config, name }) =>
+    (tie) =>
+      config.put(name, 1, tie?.leaseId ? tie : { ...tie, ttlMs: 3_600_000 }),
+};
+
 const takes = (method: string, option: string): boolean =>
   signatures.get(method).parameters.options?.checkInside({ unknown: true }).known.includes(option);
 
 test("every method that writes or gives a hold has a sample in clients/sdk-samples.ts", () => {
   const methods = [...signatures.keys()].sort();
-  const holding = methods.filter((method) => takes(method, "ttlMs") && method !== "leases.grant");
+  const holding = methods.filter(
+    (method) => takes(method, "ttlMs") && !["leases.grant", "config.put"].includes(method),
+  );
   const writing = methods.filter(
     (method) => signatures.get(method).effect === "write" || holding.includes(method),
   );

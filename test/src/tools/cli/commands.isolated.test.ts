@@ -90,7 +90,9 @@ test("cp keeps types and digits, and overwrites only with --force", async () => 
   });
   expect((await must(client.config.get("cp/b/bytes"))).value).toEqual(new Uint8Array([0, 255]));
   expect((await keyhold("get", "cp/b/long")).stdout.trim()).toBe("[12345678901234567890,1.10]");
-  expect(Object.keys(await valuesUnder("cp/a/"))).toHaveLength(3);
+  expect((await must(client.config.list({ prefix: "cp/a/", keysOnly: true }))).items).toHaveLength(
+    3,
+  );
 });
 
 test("mv keeps the lease, and moves more keys than one transaction holds", async () => {
