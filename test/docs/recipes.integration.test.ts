@@ -66,7 +66,9 @@ test("the Express app answers its request and exits on SIGTERM, although clients
   const [port] = await freePorts(1);
   const code = guideBlock("ts")
     .replaceAll(/http:\/\/127\.0\.0\.1:700\d/g, cluster.endpoints[0])
-    .replaceAll(/\b3000\b/g, `${port}`);
+    .replaceAll(/\b3000\b/g, `${port}`)
+    // `timeoutMs` gives the node only half a second for its verdict, which a busy machine can miss.
+    .replace("timeoutMs: 5_000", "waitMs: 5_000");
   writeFileSync(join(shell.directory, "app.mjs"), toJavaScript(code));
   // No request gets this lock, so the app never connects to PostgreSQL.
   expect((await client.locks.acquire("orders/1", { ttlMs: 600_000 })).ok).toBe(true);

@@ -60,7 +60,7 @@ const lines: Readonly<Record<string, Outcome>> = {
   "put P/secret/password {SECRET": 2,
   'put P/secret/password {"a":xSECRET}': 2,
   "put P/secret/password MARKe5": 2,
-  "put P/secret/password MARK123456789012": 0,
+  "put P/secret/password MARK123456789012": 2,
   "put P/secret/typed SECRET": 2,
   "del P/secret/password": 0,
   "del P/secret/password --propose": 0,

@@ -70,7 +70,8 @@ describe.skipIf(!hasBrowser)("administration with authentication", () => {
     await field(page, "Save even if existing values violate it").check();
     await submit(page, "Save", `Saved the schema for ${prefix}.`);
     expect(await site.get(key)).toBe(schema);
-    expect(unwrap(await admin.config.get(key)).comment).toBe(hostile);
+    const { items } = unwrap(await admin.config.list({ prefix: key, keysOnly: true }));
+    expect(items).toMatchObject([{ comment: hostile }]);
     await see(row(page, prefix), "12345678901234567890");
     await checkLooks(page, "admin-schemas");
 
