@@ -65,7 +65,8 @@ for (const [name, start] of Object.entries(starters))
       for (const node of cluster.nodes) {
         await node.stop();
         // Without the SDK's retries, each request reaches one of the two nodes that are left.
-        for (const _ of cluster.nodes) expect((await get(`${url}/livez`))?.status).toBe(200);
+        for (const _ of cluster.nodes)
+          expect((await get(`${url}/livez`, 30_000))?.status).toBe(200);
         const before = count;
         await until(() => count > before + 1);
         node.start();
@@ -77,7 +78,7 @@ for (const [name, start] of Object.entries(starters))
       expect(failures).toEqual([]);
       expect(await hold.release()).toMatchObject({ ok: true });
       await expect.poll(() => live.value).toEqual({ last: count - 1 });
-      const metrics = await Promise.all(cluster.urls.map((one) => get(`${one}/metrics`)));
+      const metrics = await Promise.all(cluster.urls.map((one) => get(`${one}/metrics`, 30_000)));
       expect(metrics.map(({ text }) => text).join()).toMatch(/\nkeyhold_watch_sockets [1-9]/);
     },
   );

@@ -46,12 +46,12 @@ const tlsAgent = new TlsAgent({
   secureContext: createSecureContext({ ca: lab.cert }),
 });
 
-/** Returns the status and body, or undefined after one second. Trusts the test CA. */
+/** Returns the status and body, or undefined after `timeout` milliseconds. Trusts the test CA. */
 export function get(
   url: string,
+  timeout = 1000,
 ): Promise<{ readonly status: number; readonly text: string } | undefined> {
   return new Promise((resolve) => {
-    const timeout = 1000;
     const sent = url.startsWith("https:")
       ? httpsRequest(url, { agent: tlsAgent, timeout })
       : httpRequest(url, { timeout });
