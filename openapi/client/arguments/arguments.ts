@@ -176,7 +176,7 @@ export function checkArguments(
 type Signature = {
   readonly effect: "write" | "read" | "stream";
   readonly parameters: Fields;
-  /** Whether a failure leaves things as the caller wanted them, so that nobody has to look at it. */
+  /** Whether a failure leaves things as the caller wanted them, so that it needs no check. */
   readonly isHarmless?: ((outcome: Outcome, first: never) => boolean) | undefined;
 };
 

@@ -16,7 +16,7 @@ export const repeatChoice =
  */
 export const supervised = Symbol("supervised");
 
-/** An option of a schedule without `onRun`: nobody receives what its job returns. */
+/** An option of a schedule without `onRun`, which discards what its job returns. */
 export const dropsValue = Symbol("dropsValue");
 
 /** What a job is told about its run. */

@@ -82,6 +82,6 @@ test.each(["", "process.exit();"])(
 );
 
 test("an error that the function of an ignored using throws is an unhandled rejection", async () => {
-  const body = `void client.locks.using("ignored", () => { throw new Error("nobody waits"); });`;
-  await expect(run(body)).rejects.toThrow(/^Error: nobody waits$/m);
+  const body = `void client.locks.using("ignored", () => { throw new Error("not awaited"); });`;
+  await expect(run(body)).rejects.toThrow(/^Error: not awaited$/m);
 });
